@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // ResolveDefinitions returns the entities of a config file, with the defaults that suit the namespace, and checks what they refer to.
@@ -50,7 +51,7 @@ func (a *Admin) PlanApply(ctx context.Context, defs broker.Definitions) (api.App
 	}
 	purges := map[string]broker.PurgePlan{}
 	for _, change := range changes {
-		if change.Action != broker.ActionRemove {
+		if change.Action != model.ActionRemove {
 			continue
 		}
 		removal := api.Removal{Kind: change.Kind, Name: change.Name}
@@ -99,7 +100,7 @@ func (a *Admin) CreateQueue(ctx context.Context, name string) error {
 	return err
 }
 
-func changesResult(changes []broker.Change, err error) ([]api.Change, error) {
+func changesResult(changes []model.Change, err error) ([]api.Change, error) {
 	results := make([]api.Change, len(changes))
 	for i, change := range changes {
 		results[i] = api.Change(change)

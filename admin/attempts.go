@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 )
 
 // Bounds of a list of attempts.
@@ -83,7 +84,7 @@ func (s *attemptSearch) read(ctx context.Context, queue string) error {
 	isRecorded := map[attemptKey]bool{}
 	for _, logName := range logs {
 		seen := 0
-		err := s.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
+		err := s.broker.Activity().Scan(ctx, logName, "", func(e model.ActivityEntry) bool {
 			var attempt api.RecentAttempt
 			if json.Unmarshal(e.Data, &attempt) != nil || attempt.Slow && attempt.Reason != "" && isRecorded[keyOfAttempt(&attempt.AttemptRef)] {
 				return true
@@ -151,9 +152,9 @@ func (s *attemptSearch) listedLike(attempt *api.RecentAttempt) int {
 	if !s.Grouped || !isGroupable(attempt) {
 		return -1
 	}
-	pattern := broker.ErrorPattern(attempt.Text)
+	pattern := model.ErrorPattern(attempt.Text)
 	return slices.IndexFunc(s.Attempts, func(listed api.RecentAttempt) bool {
-		return listed.Queue == attempt.Queue && listed.Reason == attempt.Reason && isGroupable(&listed) && broker.ErrorPattern(listed.Text) == pattern
+		return listed.Queue == attempt.Queue && listed.Reason == attempt.Reason && isGroupable(&listed) && model.ErrorPattern(listed.Text) == pattern
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // A revocation takes effect within accessMaxAge for new requests, and recheckEvery later for open ones.
@@ -23,13 +24,13 @@ const noteUseEvery = time.Minute
 
 // tokenIndex is the namespace's tokens by the hash of their secret.
 type tokenIndex struct {
-	set    broker.AccessTokenSet
+	set    model.AccessTokenSet
 	byHash map[string]*tokenSecret
 }
 
 // tokenSecret is the current secret of a token, or one that a rotation has replaced.
 type tokenSecret struct {
-	token     *broker.AccessToken
+	token     *model.AccessToken
 	expiresAt time.Time // zero: never
 	isEarlier bool
 	notedAt   atomic.Int64 // Unix milliseconds

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -19,7 +20,7 @@ import (
 func recordAttempts(t *testing.T, record func(host.Recorder)) *Admin {
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
 	must(t, a.CreateQueue(t.Context(), "q"))
-	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "q", Plugin: "p"}}}, time.Hour))
+	must(t, a.broker.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "q", Plugin: "p"}}}, time.Hour))
 	r := activity.Start(activity.Options{Store: a.broker.Activity(), Host: "h", Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.New(slog.DiscardHandler)})
 	record(r.Plugin("p", "q"))
 	r.Close(context.Background())
@@ -27,7 +28,7 @@ func recordAttempts(t *testing.T, record func(host.Recorder)) *Admin {
 }
 
 func batchOf(first, size int) *host.Invocation {
-	inv := &host.Invocation{Queue: "q", Attempt: 1, Unit: &broker.Unit{}}
+	inv := &host.Invocation{Queue: "q", Attempt: 1, Unit: &model.Unit{}}
 	for n := first; n < first+size; n++ {
 		inv.Unit.Messages = append(inv.Unit.Messages, broker.Message{MessageID: fmt.Sprint("m", n), SequenceNumber: int64(n)})
 	}
@@ -35,7 +36,7 @@ func batchOf(first, size int) *host.Invocation {
 }
 
 func retrying(inv *host.Invocation, index int, took time.Duration) *host.Result {
-	return &host.Result{Elapsed: took, Settlement: broker.Settlement{Unit: inv.Unit, Effects: []broker.Effect{{Kind: broker.EffectRetry, Index: index, Text: "later"}}}}
+	return &host.Result{Elapsed: took, Settlement: model.Settlement{Unit: inv.Unit, Effects: []model.Effect{{Kind: model.EffectRetry, Index: index, Text: "later"}}}}
 }
 
 func TestTheLinesOfABatchAreFoundByEachOfItsMessages(t *testing.T) {
@@ -66,12 +67,12 @@ func TestASlowAttemptIsSlowAlsoIfItFailed(t *testing.T) {
 	a := recordAttempts(t, func(r host.Recorder) {
 		batch, alone := batchOf(1, 10), batchOf(11, 1)
 		r.Ended(batch, retrying(batch, 4, time.Second))
-		r.Ended(alone, &host.Result{Elapsed: 9 * time.Second, Settlement: broker.Settlement{Unit: alone.Unit, Verdict: broker.VerdictRollback, FailReason: "Trap"}})
+		r.Ended(alone, &host.Result{Elapsed: 9 * time.Second, Settlement: model.Settlement{Unit: alone.Unit, Verdict: model.VerdictRollback, FailReason: "Trap"}})
 	})
 	for only, want := range map[string]int{api.AttemptsSlow: 2, api.AttemptsFailed: 2, "": 3} {
 		found, err := a.RecentAttempts(t.Context(), api.AttemptsRequest{Only: only})
 		must(t, err)
-		reasons := map[string]string{"m1": "", "m5": broker.ReasonRetried, "m11": "Trap"}
+		reasons := map[string]string{"m1": "", "m5": model.ReasonRetried, "m11": "Trap"}
 		for _, attempt := range found.Attempts {
 			if attempt.Reason != reasons[attempt.MessageID] {
 				t.Errorf("%q: %s has the reason %q", only, attempt.MessageID, attempt.Reason)
@@ -90,7 +91,7 @@ func TestABadRowInEachBatchIsNoIncident(t *testing.T) {
 			for n := range 20 {
 				inv, res := batchOf(100*n, 100), &host.Result{}
 				for i := range badRows {
-					res.Settlement.Effects = append(res.Settlement.Effects, broker.Effect{Kind: broker.EffectRetry, Index: i})
+					res.Settlement.Effects = append(res.Settlement.Effects, model.Effect{Kind: model.EffectRetry, Index: i})
 				}
 				r.Ended(inv, res)
 			}

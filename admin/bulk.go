@@ -15,6 +15,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // maxBulkRequestBytes bounds a record in Redis, which a full server accepts too.
@@ -187,8 +188,8 @@ func checkBulkRequest(req *api.BulkRequest) error {
 	switch {
 	case req.ID != "" && !validBulkID.MatchString(req.ID):
 		return broker.ErrInvalid.With("the id of a bulk action must have 8 to 64 letters and digits, got %.80q", req.ID)
-	case req.Rate < 0 || req.Rate > broker.MaxRateCount:
-		return broker.ErrInvalid.With("the rate must be 0 for no limit, or at most %d messages per second, got %v", broker.MaxRateCount, req.Rate)
+	case req.Rate < 0 || req.Rate > model.MaxRateCount:
+		return broker.ErrInvalid.With("the rate must be 0 for no limit, or at most %d messages per second, got %v", model.MaxRateCount, req.Rate)
 	case req.Purge && (req.Rate > 0 || req.Job != ""):
 		return broker.ErrInvalid.With("a purge takes no rate and no resubmit job")
 	case req.SequenceNumbers != nil && (len(req.SequenceNumbers) == 0 || req.Queue != "" || req.Job != "" || !req.Filter.IsZero()):

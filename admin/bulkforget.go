@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -55,7 +56,7 @@ func (r *bulkRun) forgetOne(ctx context.Context, ref api.JobRef) error {
 	}
 	r.owed = 1
 	forgotten, err := r.forgetJob(ctx, ref, true)
-	if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
+	if err != nil && (ctx.Err() != nil || model.Unanswered(err)) {
 		return err
 	}
 	if r.relatives == nil {

@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
@@ -45,7 +46,7 @@ func (a *Admin) PreviewBulkJobs(ctx context.Context, queue string, jobs api.Bulk
 	}
 	preview := api.BulkJobsPreview{Sample: []api.Job{}, Until: api.Time(jobs.Filter.Until)}
 	var deadLetters, withoutInput, withoutResult int
-	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Words: jobs.Words, Max: broker.MaxJobPage}); ; {
+	for req := (api.JobSearchRequest{Queue: queue, Filter: jobs.Filter, Words: jobs.Words, Max: model.MaxJobPage}); ; {
 		page, err := a.searchWholeWords(ctx, req, historyFor(jobs.Action), &preview.Partial)
 		preview.Matched += int64(len(page.Jobs))
 		preview.Incomplete = cmp.Or(preview.Incomplete, page.Incomplete)
@@ -169,7 +170,7 @@ func (r *bulkRun) actOnJob(ctx context.Context, job *api.Job, words jobhistory.W
 	}
 	r.owed = 1
 	err = r.applyTo(ctx, job)
-	if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
+	if err != nil && (ctx.Err() != nil || model.Unanswered(err)) {
 		return err
 	}
 	r.update(func(b *bulkRecord) {
@@ -204,7 +205,7 @@ func (r *bulkRun) applyTo(ctx context.Context, job *api.Job) error {
 	case action == api.JobsRetry:
 		_, err = r.broker.RetryJob(ctx, job.Queue, job.ID, job.UID)
 	default:
-		_, err = r.broker.RerunJob(ctx, job.Queue, job.ID, job.UID, broker.JobRerun{Key: r.record.ID})
+		_, err = r.broker.RerunJob(ctx, job.Queue, job.ID, job.UID, model.JobRerun{Key: r.record.ID})
 	}
 	return err
 }

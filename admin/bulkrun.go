@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -144,7 +145,7 @@ func (r *bulkRun) work(ctx context.Context) string {
 func (r *bulkRun) step(ctx context.Context, path string) error {
 	numbers := slices.Compact(slices.Sorted(slices.Values(r.req.SequenceNumbers[path])))
 	numbers = slices.DeleteFunc(numbers, func(seq int64) bool { return seq <= r.record.After })
-	ctx = broker.WithMessageIDs(ctx, r.req.MessageIDs[path])
+	ctx = model.WithMessageIDs(ctx, r.req.MessageIDs[path])
 	switch byNumber := r.req.SequenceNumbers != nil; {
 	case r.req.Jobs != nil:
 		return r.actOnJobs(ctx, path)
@@ -164,7 +165,7 @@ func (r *bulkRun) deleteNumbers(ctx context.Context, path string, numbers []int6
 	}
 	for _, seq := range numbers {
 		_, err := r.DeleteMessage(ctx, path, seq)
-		if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
+		if err != nil && (ctx.Err() != nil || model.Unanswered(err)) {
 			return err
 		}
 		r.count(path, api.Resubmitted{DeadLetter: seq, Err: err})

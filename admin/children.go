@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -48,7 +49,7 @@ func (a *Admin) addChildren(ctx context.Context, job *api.Job) (asked int) {
 // What one page of a list may read to count the children of its workflows.
 const (
 	maxCountedBytes    = 16 << 20
-	maxCountedChildren = 2 * broker.MaxJournalEntries
+	maxCountedChildren = 2 * model.MaxJournalEntries
 	maxCountTime       = time.Second
 )
 

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // DeadLetters returns one page of dead letters.
@@ -39,7 +40,7 @@ func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, 
 	if err != nil {
 		return api.Skipped{}, err
 	}
-	walk := broker.DeadLetterWalk{From: req.From, Most: req.Max, Wanted: matcher.Func(), Bodies: true}
+	walk := model.DeadLetterWalk{From: req.From, Most: req.Max, Wanted: matcher.Func(), Bodies: true}
 	if matcher.NeedsBodies() {
 		walk.Most = 0 // the broker cannot count the matches
 	}
@@ -71,7 +72,7 @@ func (a *Admin) scanMatches(ctx context.Context, req api.DeadLetterGroupsRequest
 		req.Progress.Add(1)
 		return matcher.Match(m)
 	}
-	return a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Wanted: wanted, Bodies: matcher.NeedsBodies()}, func(m *broker.Message) bool {
+	return a.broker.WalkDead(ctx, req.Path, model.DeadLetterWalk{Wanted: wanted, Bodies: matcher.NeedsBodies()}, func(m *broker.Message) bool {
 		if matcher.MatchBody(m) {
 			visit(m)
 		}
@@ -86,7 +87,7 @@ func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher)
 		return matcher.Func(), nil
 	}
 	found := map[int64]bool{}
-	err := a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Wanted: matcher.Func(), Bodies: true}, func(m *broker.Message) bool {
+	err := a.broker.WalkDead(ctx, path, model.DeadLetterWalk{Wanted: matcher.Func(), Bodies: true}, func(m *broker.Message) bool {
 		if matcher.MatchBody(m) {
 			found[m.SequenceNumber] = true
 		}
@@ -107,7 +108,7 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 	if len(found) == 0 || found[0].SequenceNumber != seq {
 		return api.Message{}, broker.ErrUnknownMessage.With("%s has no dead letter %d", path, seq).WithHint(": see parley deadletter list")
 	}
-	if err := broker.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
+	if err := model.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
 		return api.Message{}, err
 	}
 	m := api.NewMessage(&found[0])
@@ -156,13 +157,13 @@ func (a *Admin) DeadLetterGroups(ctx context.Context, req api.DeadLetterGroupsRe
 }
 
 // causes counts dead letters by queue and group.
-type causes map[cause]*broker.DeadLetterGroup
+type causes map[cause]*model.DeadLetterGroup
 
 type cause struct{ queue, group string }
 
 // add reports false if m would start a group beyond limit.
 func (c causes) add(queue string, m *broker.Message, limit int) bool {
-	g := broker.GroupOf(m)
+	g := model.GroupOf(m)
 	if known := c[cause{queue, g.ID}]; known != nil {
 		known.Add(g)
 		return true

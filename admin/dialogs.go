@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // EachEndpoint passes conversation endpoints to yield until it returns false. An empty queue or state selects all.
@@ -85,7 +86,7 @@ func (a *Admin) RetainedMessages(ctx context.Context, handle string) ([]api.Reta
 	return newRetainedMessages(rows), err
 }
 
-func newRetainedMessages(rows []broker.RetainedMessage) []api.RetainedMessage {
+func newRetainedMessages(rows []model.RetainedMessage) []api.RetainedMessage {
 	messages := make([]api.RetainedMessage, len(rows))
 	for i := range rows {
 		messages[i] = api.RetainedMessage{Status: rows[i].RetainedStatus, Message: api.NewMessage(&rows[i].Message)}

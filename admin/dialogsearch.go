@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // FindEndpoints returns up to limit endpoints that match filter, oldest first, and the cursor of the next page, or "" after the last.
@@ -59,7 +60,7 @@ func placeInSearch(filter api.EndpointFilter, e *api.Endpoint) (place string, ma
 		since = e.UnansweredSince.Time()
 	}
 	hasService := filter.Service == "" || filter.Service == e.ServiceName || filter.Service == e.FarServiceName
-	isInGroup := filter.Group == "" || broker.GroupID(filter.Group) == e.ConversationGroupID
+	isInGroup := filter.Group == "" || model.GroupID(filter.Group) == e.ConversationGroupID
 	if !hasService || !isInGroup || since.IsZero() {
 		return "", false
 	}

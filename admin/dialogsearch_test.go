@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -56,7 +57,7 @@ func TestAConversationAndItsTraceLeadToEachOther(t *testing.T) {
 	must(t, err)
 	must(t, a.Client().Consume(ctx, api.ReceiveRequest{Path: "q", Max: 1}, api.Settlement{Action: api.ActionComplete}, func([]api.Message) error { return nil }))
 	must(t, a.broker.KeepSteps(ctx, []broker.Step{{
-		Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "order", TraceID: traceID, Sent: []broker.SentStep{{To: handle, SpanID: "0123456789abcdef"}},
+		Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "order", TraceID: traceID, Sent: []broker.SentStep{{To: handle, SpanID: "0123456789abcdef"}},
 	}}))
 	dialog, err := a.Dialog(ctx, handle, 1)
 	must(t, err)

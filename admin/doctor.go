@@ -15,6 +15,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 )
 
 // Doctor checks whether a Redis server is suitable, and leaves it as it was. It needs no open client, because Open rejects an unsuitable server.
@@ -198,7 +199,7 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 		f.Value, f.Level = fmt.Sprintf("%d MiB used, no limit", s.UsedMemory>>20), api.LevelWarning
 		f.Advice = "set maxmemory below the machine's memory: at the limit Redis rejects writes, but without one it may be OOM-killed, and no template's plugin is bounded"
 	default:
-		if warning := memoryWarning(broker.ServerMemory{Used: s.UsedMemory, Limit: s.MaxMemory}); warning != "" {
+		if warning := memoryWarning(model.ServerMemory{Used: s.UsedMemory, Limit: s.MaxMemory}); warning != "" {
 			f.Level, f.Advice = api.LevelWarning, warning+"; "+memoryAdvice
 		}
 	}
@@ -206,11 +207,11 @@ func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
 }
 
 // hostMemoryFindings names the running hosts that have modules and no memory limit.
-func hostMemoryFindings(hosts []broker.HostReport) []api.Finding {
+func hostMemoryFindings(hosts []model.HostReport) []api.Finding {
 	f := api.Finding{Check: "host memory", Level: api.LevelWarning}
 	var unlimited []string
 	for _, h := range hosts {
-		if slices.ContainsFunc(h.Monitors, func(m broker.MonitorReport) bool { return m.DefaultBudget }) {
+		if slices.ContainsFunc(h.Monitors, func(m model.MonitorReport) bool { return m.DefaultBudget }) {
 			unlimited = append(unlimited, h.Name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -237,7 +238,7 @@ func (f eventFields) digest(name string) string {
 	if !f.has(name) {
 		return "none"
 	}
-	return broker.ShortDigest(f.text(name))
+	return model.ShortDigest(f.text(name))
 }
 
 // count is a field as a number of things.

@@ -17,14 +17,15 @@ import (
 	"parley/internal/diagnose/activity"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
 // evidence is what the diagnosis of a queue needs beyond its counts.
 type evidence struct {
-	monitors        []broker.MonitorReport
+	monitors        []model.MonitorReport
 	isOfTemplate    bool
-	withdrawn       []broker.HeldVersion
+	withdrawn       []model.HeldVersion
 	unanswered      stranded.Requests
 	jobs            failingJobs
 	postponed       *stranded.Postponement
@@ -53,7 +54,7 @@ const examineTime = 1500 * time.Millisecond
 // examiner reads evidence, but only where the counts of a queue give a reason to.
 type examiner struct {
 	admin     *Admin
-	withdrawn func() (map[string][]broker.HeldVersion, error)
+	withdrawn func() (map[string][]model.HeldVersion, error)
 	workers   func() ([]redisbroker.WorkerReport, error)
 	deadline  time.Time
 }
@@ -62,12 +63,12 @@ func (a *Admin) newExaminer(ctx context.Context) *examiner {
 	return &examiner{
 		admin: a, deadline: time.Now().Add(examineTime),
 		workers:   sync.OnceValues(func() ([]redisbroker.WorkerReport, error) { return a.broker.ListWorkers(ctx) }),
-		withdrawn: sync.OnceValues(func() (map[string][]broker.HeldVersion, error) { return stranded.Jobs(ctx, a.broker) }),
+		withdrawn: sync.OnceValues(func() (map[string][]model.HeldVersion, error) { return stranded.Jobs(ctx, a.broker) }),
 	}
 }
 
 // examine also corrects q.RecentDead, and q.HeldBack if slow calls or blocked handlers are what keeps the readers busy.
-func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.MonitorReport, traffic broker.Traffic) *evidence {
+func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []model.MonitorReport, traffic broker.Traffic) *evidence {
 	e := &evidence{monitors: monitors, traffic: traffic}
 	note := func(err error) {
 		if broker.KindOf(err) != broker.ErrorNotFound { // else the queue was just deleted
@@ -88,7 +89,7 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 	}
 	hasFailedWorkflow := !q.Info.WorkflowFailedAt.IsZero() && q.Info.At.Sub(q.Info.WorkflowFailedAt) < inflowSpan
 	lacksReaders := q.HeldBack != nil && q.HeldBack.Setting == "max_queue_readers"
-	hasPostponed := slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool { return m.Postponed > 0 })
+	hasPostponed := slices.ContainsFunc(monitors, func(m model.MonitorReport) bool { return m.Postponed > 0 })
 	needsStatistics := lacksReaders || q.RecentDead > 0 || q.Counts.Retrying > 0 && (traffic.Failed >= severalFailures || hasPostponed)
 	mayHaveDeadJobs := q.Info.Jobs.On() && q.Counts.DeadLetter > 0
 	e.isIncomplete = e.unanswered.IsPartial && len(e.unanswered.Initiators) == 0
@@ -141,10 +142,10 @@ func (x *examiner) examine(ctx context.Context, q *api.Queue, monitors []broker.
 // finishesNothing reports whether no attempt has ended in the last two samples of the traffic, although messages have waited for as long.
 func (a *Admin) finishesNothing(ctx context.Context, q *broker.QueueInfo) (bool, error) {
 	const samples = 2
-	if q.LongestWait() < samples*broker.HistoryInterval {
+	if q.LongestWait() < samples*model.HistoryInterval {
 		return false, nil
 	}
-	latest := broker.HistoryResolution{Step: broker.HistoryInterval, Points: samples}
+	latest := model.HistoryResolution{Step: model.HistoryInterval, Points: samples}
 	return stranded.HadNoTraffic(ctx, a.broker, q.Name, latest, func(t broker.Traffic) bool { return t.Committed+t.Failed > 0 })
 }
 
@@ -154,9 +155,9 @@ func (a *Admin) readDeadLetters(ctx context.Context, q *api.Queue, e *evidence) 
 	for _, r := range whole.DeadReasons {
 		switch {
 		case r.Now == 0:
-		case r.Reason == broker.ReasonEdited: // the original of a repair, which was counted as new once more
+		case r.Reason == model.ReasonEdited: // the original of a repair, which was counted as new once more
 			unrepaired, hasEdited = unrepaired-r.Now, true
-		case r.Reason == broker.ReasonJobNotFound || r.Reason == broker.ReasonJobEnded: // signals
+		case r.Reason == model.ReasonJobNotFound || r.Reason == model.ReasonJobEnded: // signals
 			e.deadJobs, e.deadReason = e.deadJobs-r.Now, cmp.Or(e.deadReason, r.Reason)
 		default:
 			e.deadReason = cmp.Or(e.deadReason, r.Reason)
@@ -185,8 +186,8 @@ func (a *Admin) newestDeadError(ctx context.Context, q *api.Queue) (text string,
 		return "", nil
 	}
 	var newest time.Time
-	err = a.broker.WalkDead(ctx, q.Name, broker.DeadLetterWalk{Most: few}, func(m *broker.Message) bool {
-		if !m.Dead.At.Before(newest) && m.Dead.Reason != broker.ReasonEdited {
+	err = a.broker.WalkDead(ctx, q.Name, model.DeadLetterWalk{Most: few}, func(m *broker.Message) bool {
+		if !m.Dead.At.Before(newest) && m.Dead.Reason != model.ReasonEdited {
 			newest, text = m.Dead.At, cmp.Or(m.Dead.LastError, m.Dead.Description, m.Dead.Reason)
 		}
 		return true
@@ -207,7 +208,7 @@ func (a *Admin) readStatistics(ctx context.Context, q *api.Queue, e *evidence) e
 		e.plugin = history.Detail(e.monitors)
 	}
 	var undecodable error
-	err := a.broker.Activity().Scan(ctx, activity.FailureLog(q.Name), "", func(newest broker.ActivityEntry) bool {
+	err := a.broker.Activity().Scan(ctx, activity.FailureLog(q.Name), "", func(newest model.ActivityEntry) bool {
 		var f api.PluginFailure
 		if undecodable = json.Unmarshal(newest.Data, &f); undecodable == nil && q.Info.At.Sub(f.Time.Time()) < inflowSpan {
 			e.lastError = cmp.Or(f.Text, f.Reason)

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 	"parley/internal/workflow/journal"
 )
@@ -22,7 +23,7 @@ func (a *Admin) ForgetJob(ctx context.Context, ref api.JobRef) (api.ForgottenJob
 
 // forgetJob with needsDialogs keeps a job while one of its dialogs cannot be erased, since nothing else leads to that.
 func (a *Admin) forgetJob(ctx context.Context, ref api.JobRef, needsDialogs bool) (api.ForgottenJobs, error) {
-	if err := cmp.Or(mayManage(ctx, ref.Queue), broker.CheckID("job id", ref.ID, broker.MaxIDChars)); err != nil {
+	if err := cmp.Or(mayManage(ctx, ref.Queue), model.CheckID("job id", ref.ID, model.MaxIDChars)); err != nil {
 		return api.ForgottenJobs{}, err
 	}
 	q, queueErr := a.broker.QueueSettings(ctx, ref.Queue)
@@ -135,7 +136,7 @@ func (a *Admin) finishedInRedis(ctx context.Context, ref api.JobRef) (uids []str
 			return nil, err
 		}
 	}
-	for search, hasMore := (broker.JobSearch{Queues: []string{ref.Queue}, IDPrefix: ref.ID, Limit: broker.MaxJobPage}), ref.UID == ""; hasMore; {
+	for search, hasMore := (model.JobSearch{Queues: []string{ref.Queue}, IDPrefix: ref.ID, Limit: model.MaxJobPage}), ref.UID == ""; hasMore; {
 		page, err := a.broker.SearchJobs(ctx, search)
 		if err = cmp.Or(err, page.Unavailable[ref.Queue]); err != nil {
 			return nil, err
@@ -201,7 +202,7 @@ func (a *Admin) linksOf(ctx context.Context, ref api.JobRef, uids []string, stor
 }
 
 func uidsInHistory(ctx context.Context, store jobhistory.Store, ref api.JobRef) (uids []string, err error) {
-	for query := (jobhistory.Query{Queue: ref.Queue, IDPrefix: ref.ID, IsWholeID: true, Limit: broker.MaxJobPage}); ; {
+	for query := (jobhistory.Query{Queue: ref.Queue, IDPrefix: ref.ID, IsWholeID: true, Limit: model.MaxJobPage}); ; {
 		rows, err := store.Scan(ctx, query)
 		for i := range rows {
 			uids, query.After = append(uids, rows[i].UID), jobhistory.Position{Created: rows[i].Created, Number: rows[i].Number}

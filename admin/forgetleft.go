@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -43,7 +44,7 @@ func (a *Admin) unreadSignals(ctx context.Context, ref api.JobRef) (left []strin
 		}
 		for i := range page {
 			m := &page[i]
-			if from = m.SequenceNumber + 1; m.MessageID == ref.ID && m.Dead != nil && m.Dead.Reason == broker.ReasonJobEnded {
+			if from = m.SequenceNumber + 1; m.MessageID == ref.ID && m.Dead != nil && m.Dead.Reason == model.ReasonJobEnded {
 				left = append(left, fmt.Sprintf("a signal that the job never awaited is dead letter %d of %s; delete it there", m.SequenceNumber, path))
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 )
 
 const (
@@ -33,7 +34,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 	if err != nil {
 		return nil, err
 	}
-	serving, monitors := map[string][]string{}, map[string][]broker.MonitorReport{}
+	serving, monitors := map[string][]string{}, map[string][]model.MonitorReport{}
 	for _, h := range hosts {
 		for _, m := range h.Monitors {
 			if !principal(ctx).Unscoped() {
@@ -92,7 +93,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 }
 
 // markPluginsOwn leaves to the system what its hosts cause, and a queue that is full while the system does not consume it.
-func markPluginsOwn(q *api.Queue, monitors []broker.MonitorReport) {
+func markPluginsOwn(q *api.Queue, monitors []model.MonitorReport) {
 	ofHosts := fetchFailure(q, monitors)
 	isUnserved := len(ofHosts) > 0 || q.Info.IsFenced() || slices.ContainsFunc(q.Incidents, func(i api.Incident) bool { return i.Health == api.HealthNoHost })
 	for k, i := range q.Incidents {
@@ -142,7 +143,7 @@ func setHealth(q *api.Queue, found *evidence) {
 }
 
 // addMemoryHealth replaces the health of q if its server's memory is the worse trouble. The incident is the namespace's.
-func addMemoryHealth(q *api.Queue, memory broker.ServerMemory) {
+func addMemoryHealth(q *api.Queue, memory model.ServerMemory) {
 	switch warning := memoryWarning(memory); {
 	case isFull(memory) && q.Health != api.HealthOff && q.Health != api.HealthBlocked:
 		q.Health, q.HealthDetail = api.HealthBlocked, warning+"; "+memoryAdvice

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestHealthIsTheWorstTrouble(t *testing.T) {
@@ -32,7 +33,7 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 		c.add()
 		q := api.NewQueue(info)
 		q.QueueState = &api.QueueState{RecentDead: recent}
-		if setHealth(&q, &evidence{monitors: []broker.MonitorReport{{Plugin: "p", Recess: stalled}}}); q.Health != c.health || q.HealthDetail != c.detail {
+		if setHealth(&q, &evidence{monitors: []model.MonitorReport{{Plugin: "p", Recess: stalled}}}); q.Health != c.health || q.HealthDetail != c.detail {
 			t.Errorf("got %s, %q; want %s, %q", q.Health, q.HealthDetail, c.health, c.detail)
 		}
 	}
@@ -41,13 +42,13 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 func TestWhatHostsCauseIsNotAPluginsOwn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		monitors []broker.MonitorReport
+		monitors []model.MonitorReport
 		isOwn    bool
 	}{
-		"it is served":        {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1}}, true},
-		"it cannot run":       {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1, Recess: "no key"}}, true},
+		"it is served":        {[]model.MonitorReport{{Plugin: "t-a", MaxReaders: 1}}, true},
+		"it cannot run":       {[]model.MonitorReport{{Plugin: "t-a", MaxReaders: 1, Recess: "no key"}}, true},
 		"it has no host":      {nil, false},
-		"hosts fail to fetch": {[]broker.MonitorReport{{Plugin: "t-a", MaxReaders: 1, FetchError: "NOPERM"}}, false},
+		"hosts fail to fetch": {[]model.MonitorReport{{Plugin: "t-a", MaxReaders: 1, FetchError: "NOPERM"}}, false},
 	} {
 		info := &broker.QueueInfo{QueueSettings: broker.DefaultQueue("t-a", false), Status: broker.QueueActive, At: time.Now()}
 		info.MaxSize, info.QuotaBytes, info.Counts.Ready, info.Counts.Total = 100, 100, 1, 1

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -99,7 +100,7 @@ func stoppages(q *api.Queue, found *evidence) (list incidentList) {
 			list.add(api.HealthBlocked, runbookMaintenance, q.Name+" is blocked", cause, "remove that cause, which takes the manage role if it is a queue's setting; hosts keep retrying")
 		}
 	}
-	cannotRun := func(m broker.MonitorReport) bool {
+	cannotRun := func(m model.MonitorReport) bool {
 		mayHaveRecovered := !m.RecessEnds.IsZero() && m.RecessEnds.Before(q.Info.At) && q.Counts.Ready == 0 // only a message would show that
 		return m.Recess != "" && !mayHaveRecovered && (q.Counts.Ready > 0 || !awaitsFirstDeploy(&m))
 	}
@@ -200,7 +201,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	}
 	for _, v := range found.withdrawn {
 		list.add(api.HealthFailing, runbookCanary, q.Name+" has jobs on a withdrawn version",
-			fmt.Sprintf("Version %s of plugin %s was aborted or rolled back, and still has %s", broker.ShortDigest(v.Digest), v.Plugin, english.Plural(v.Jobs, "unfinished job")),
+			fmt.Sprintf("Version %s of plugin %s was aborted or rolled back, and still has %s", model.ShortDigest(v.Digest), v.Plugin, english.Plural(v.Jobs, "unfinished job")),
 			asManager+"run "+english.Command("job upgrade %s --recover", q.Name))
 	}
 	if n := q.Counts.TransferDeadLetter; n > 0 {
@@ -239,7 +240,7 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 	if s := &found.jobs; s.failed > 0 {
 		cause := fmt.Sprintf("%d of the last %s failed", s.failed, english.Plural(s.all, "finished job"))
 		if s.latest.Version != "" {
-			cause += ", the latest on version " + broker.ShortDigest(s.latest.Version)
+			cause += ", the latest on version " + model.ShortDigest(s.latest.Version)
 		}
 		list.add(api.HealthFailing, runbookJobsFail, "Workflows of "+q.Name+" fail", cause+": "+english.Truncate(s.latest.Error, maxErrorText),
 			"fix the cause, or "+asDeployer+"roll the plugin back; then rerun those of "+english.Command("job list %s --status failed", q.Name))
@@ -265,15 +266,15 @@ func failures(q *api.Queue, found *evidence) (list incidentList) {
 		list.add(api.HealthFailing, runbookUnanswered, "Conversations of "+q.Name+" have had no reply", cause,
 			"if one is due, fix the service, and "+asManager+"tell "+told+" with "+english.Command("dialog end %s --error 127 --description TEXT", handle))
 	}
-	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
+	if at := slices.IndexFunc(found.monitors, func(m model.MonitorReport) bool { return m.Refused != "" }); at >= 0 {
 		m := &found.monitors[at]
 		remedy := "remove that cause, or " + asDeployer + "run " + english.Command("plugin rollback %s", m.Plugin)
 		if m.Digest == "" && m.Stamp != "" { // it may have no earlier version
 			remedy = "remove that cause, or " + asDeployer + "run " + english.Command("plugin deploy %s", m.Plugin)
 		}
-		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects version "+broker.ShortDigest(m.Refused)+" of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText), remedy)
+		list.add(api.HealthFailing, runbookNotConsumed, "A host rejects version "+model.ShortDigest(m.Refused)+" of "+m.Plugin, english.Truncate(m.Refusal, maxErrorText), remedy)
 	}
-	if at := slices.IndexFunc(found.monitors, func(m broker.MonitorReport) bool { return m.Waste != "" }); at >= 0 {
+	if at := slices.IndexFunc(found.monitors, func(m model.MonitorReport) bool { return m.Waste != "" }); at >= 0 {
 		cause, remedy := splitAdvice(found.monitors[at].Waste)
 		list.add(api.HealthFailing, runbookWaste, "Plugin "+found.monitors[at].Plugin+" wastes its host's resources", cause, remedy)
 	}
@@ -331,11 +332,11 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 		remedy := "remove that cause, such as by rolling its workers back"
 		if strings.HasPrefix(m.LastError, "UnknownMessageType:") {
 			remedy = "start a worker with a handler for the type " + m.Type + ", or another one if those are busy"
-		} else if strings.HasPrefix(m.LastError, broker.ReasonRemoteUnavailable) {
+		} else if strings.HasPrefix(m.LastError, model.ReasonRemoteUnavailable) {
 			remedy = "repair the service that its handler waits for" + ifNormal
 		}
 		list.add(api.HealthFailing, runbookStalled, kind+"s of "+q.Name+" are postponed", fmt.Sprintf("%s %s has been postponed %s in %s: %s", kind, name,
-			english.Plural(m.Postponements(), "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(m.LastError, maxErrorText)), remedy+"; see "+details)
+			english.Plural(model.Postponements(m), "time"), english.Duration(q.Info.At.Sub(p.Since)), english.Truncate(m.LastError, maxErrorText)), remedy+"; see "+details)
 	}
 	if a := found.longAttempt; a != nil {
 		holder := "Worker "
@@ -357,8 +358,8 @@ func stalls(q *api.Queue, found *evidence) (list incidentList) {
 }
 
 // fetchFailure returns the incident of a queue from which none of its hosts can fetch.
-func fetchFailure(q *api.Queue, monitors []broker.MonitorReport) (list incidentList) {
-	canFetch := func(m broker.MonitorReport) bool { return m.FetchError == "" }
+func fetchFailure(q *api.Queue, monitors []model.MonitorReport) (list incidentList) {
+	canFetch := func(m model.MonitorReport) bool { return m.FetchError == "" }
 	if len(monitors) > 0 && q.Counts.Ready > 0 && !slices.ContainsFunc(monitors, canFetch) {
 		list.add(api.HealthBlocked, runbookNotConsumed, q.Name+" is not consumed", "Its hosts cannot fetch messages: "+english.Truncate(monitors[0].FetchError, maxErrorText),
 			"run parley doctor with a host's Redis URL")

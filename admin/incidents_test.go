@@ -14,6 +14,7 @@ import (
 	"parley/internal/config/hostsettings"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -240,7 +241,7 @@ func TestAnOldFaultOfAPluginIsNoIncidentOfAnEmptyQueue(t *testing.T) {
 	}{{-time.Second, 0, 0}, {-time.Second, 1, 1}, {time.Second, 0, 1}} {
 		q := api.Queue{Info: &broker.QueueInfo{At: now, Status: broker.QueueActive}, QueueState: new(api.QueueState)}
 		q.Counts.Ready = c.ready
-		found := &evidence{monitors: []broker.MonitorReport{{Plugin: "p", Recess: "no answer", RecessEnds: now.Add(c.retryIn)}}}
+		found := &evidence{monitors: []model.MonitorReport{{Plugin: "p", Recess: "no answer", RecessEnds: now.Add(c.retryIn)}}}
 		if got := stoppages(&q, found); int64(len(got)) != c.want {
 			t.Errorf("with a retry in %v and %d ready messages: %+v", c.retryIn, c.ready, got)
 		}
@@ -276,14 +277,14 @@ func TestExpiredMessagesAreCountedAndAreAnIncidentUntilOneIsConsumed(t *testing.
 	if q.Expired != 9 || len(q.Incidents) != 1 || q.Incidents[0].Runbook != runbookExpiring {
 		t.Errorf("%d have expired, with %+v", q.Expired, q.Incidents)
 	}
-	if bottleneck.IsLosing(q.Info, nil, true) || bottleneck.IsLosing(q.Info, []broker.MonitorReport{{}}, false) {
+	if bottleneck.IsLosing(q.Info, nil, true) || bottleneck.IsLosing(q.Info, []model.MonitorReport{{}}, false) {
 		t.Error("it is an incident with a live consumer")
 	}
 	_, err = a.broker.Send(ctx, "otp", broker.Outgoing{})
 	must(t, err)
-	got, err := a.broker.Receive(ctx, "otp", broker.ReceiveOptions{Max: 1})
+	got, err := a.broker.Receive(ctx, "otp", model.ReceiveOptions{Max: 1})
 	must(t, err)
-	_, err = a.broker.Settle(ctx, "otp", got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit})
+	_, err = a.broker.Settle(ctx, "otp", got[0].Token, model.Settlement{Verdict: model.VerdictCommit})
 	must(t, err)
 	if q = emptied("otp"); q.Expired != 9 || len(q.Incidents) > 0 {
 		t.Errorf("after a receive %d have expired, with %+v", q.Expired, q.Incidents)

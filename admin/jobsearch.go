@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 	"parley/internal/text/english"
 )
@@ -185,8 +186,8 @@ func (a *Admin) jobQueues(ctx context.Context, only string) (names []string, err
 }
 
 // compileJobFilter also returns where the search counts the jobs on which the condition fails.
-func compileJobFilter(f api.JobFilter) (broker.JobSearch, *api.Skipped, error) {
-	search := broker.JobSearch{Status: f.Status, IDPrefix: f.IDPrefix, Version: f.Version, Since: f.Since, Until: f.Until}
+func compileJobFilter(f api.JobFilter) (model.JobSearch, *api.Skipped, error) {
+	search := model.JobSearch{Status: f.Status, IDPrefix: f.IDPrefix, Version: f.Version, Since: f.Since, Until: f.Until}
 	if !f.Until.IsZero() && !f.Until.After(f.Since) {
 		return search, nil, broker.ErrInvalid.With("until is not after since, so the time range is empty")
 	}
@@ -200,7 +201,7 @@ func compileJobFilter(f api.JobFilter) (broker.JobSearch, *api.Skipped, error) {
 	return search, &matcher.Skipped, nil
 }
 
-func gapsIn(page *broker.JobPage, skipped *api.Skipped, gaps []string) string {
+func gapsIn(page *model.JobPage, skipped *api.Skipped, gaps []string) string {
 	if page.NotKept > 0 {
 		gaps = append(gaps, "skipped "+english.Plural(page.NotKept, "job")+" whose type and properties were not kept")
 	}

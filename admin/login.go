@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // The secret of a login is this prefix, the person's name in base64, a dot and a random part.
@@ -28,7 +29,7 @@ func (a *Admin) BeginLogin(ctx context.Context, person api.Principal, lifetime t
 	if person.Role == api.RoleDeploy {
 		return "", broker.ErrInvalid.With("the role deploy is for tokens, and cannot use the console")
 	}
-	return a.beginLogin(ctx, broker.AccessToken{Name: person.Name, Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}, lifetime)
+	return a.beginLogin(ctx, model.AccessToken{Name: person.Name, Role: string(person.Role), Scopes: person.Scopes, WeakerRoles: person.WeakerRoles}, lifetime)
 }
 
 // AuthenticateAndLogIn starts a console session with the rights of a bearer token, and returns the session's own secret. It ends when that
@@ -38,10 +39,10 @@ func (a *Admin) AuthenticateAndLogIn(ctx context.Context, token string, lifetime
 	if err = cmp.Or(err, user.CheckRole(api.PermissionRead)); err != nil {
 		return "", err
 	}
-	return a.beginLogin(broker.WithActor(ctx, user.Actor()), broker.AccessToken{Name: user.Actor(), Role: string(user.Role), OfToken: hashSecret(token)}, lifetime)
+	return a.beginLogin(broker.WithActor(ctx, user.Actor()), model.AccessToken{Name: user.Actor(), Role: string(user.Role), OfToken: hashSecret(token)}, lifetime)
 }
 
-func (a *Admin) beginLogin(ctx context.Context, session broker.AccessToken, lifetime time.Duration) (secret string, err error) {
+func (a *Admin) beginLogin(ctx context.Context, session model.AccessToken, lifetime time.Duration) (secret string, err error) {
 	secret = loginPrefix + base64.RawURLEncoding.EncodeToString([]byte(session.Name)) + "." + rand.Text()
 	session.SHA256 = hashSecret(secret)
 	return secret, a.broker.Logins().Begin(ctx, session, lifetime)
@@ -55,11 +56,11 @@ func (a *Admin) AuthenticateLogin(ctx context.Context, secret string) (api.Princ
 
 // authenticateLogin also returns the hash of the token that the session began with, if any.
 func (a *Admin) authenticateLogin(ctx context.Context, secret string) (user api.Principal, tokenHash string, err error) {
-	var sessions []broker.AccessToken
+	var sessions []model.AccessToken
 	if name, isLogin := personIn(secret); isLogin {
 		sessions, err = a.broker.Logins().Of(ctx, name)
 	}
-	i := slices.IndexFunc(sessions, func(s broker.AccessToken) bool { return s.SHA256 == hashSecret(secret) })
+	i := slices.IndexFunc(sessions, func(s model.AccessToken) bool { return s.SHA256 == hashSecret(secret) })
 	if i < 0 {
 		return user, "", cmp.Or[error](err, broker.ErrUnauthenticated.With("the session has ended"))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // auditModules adds the lost modules of some templates' plugins to a report, or those of all plugins. A repair drops those that only a
@@ -19,7 +20,7 @@ func (a *Admin) auditModules(ctx context.Context, rep *broker.AuditReport, queue
 		if !r.IsLost || len(queues) > 0 && !(r.IsOfTemplate && slices.Contains(queues, r.Plugin)) {
 			continue
 		}
-		d := broker.Difference{Queue: r.Plugin, Rule: "each version of a plugin has its module", Want: "module " + broker.ShortDigest(r.Digest), Got: "lost: deploy it again"}
+		d := broker.Difference{Queue: r.Plugin, Rule: "each version of a plugin has its module", Want: "module " + model.ShortDigest(r.Digest), Got: "lost: deploy it again"}
 		isDropped := false
 		if !r.IsNeeded {
 			d.Got = "lost, and only a rollback would load it"
@@ -41,7 +42,7 @@ func (a *Admin) auditModules(ctx context.Context, rep *broker.AuditReport, queue
 // dropVersion takes a version out of a plugin's history, unless it gets work by now.
 func (a *Admin) dropVersion(ctx context.Context, plugin, digest string) (isDropped bool, err error) {
 	was, err := a.broker.Deployment(ctx, plugin)
-	i := slices.IndexFunc(was.History, func(v broker.DeployedVersion) bool { return v.Digest == digest })
+	i := slices.IndexFunc(was.History, func(v model.DeployedVersion) bool { return v.Digest == digest })
 	if err != nil || i < 0 || digest == was.Digest || digest == was.OnTrial() {
 		return false, err
 	}
@@ -51,10 +52,10 @@ func (a *Admin) dropVersion(ctx context.Context, plugin, digest string) (isDropp
 	return err == nil, err
 }
 
-func moduleFindings(references []broker.ModuleReference) []api.Finding {
-	losses := broker.DescribeLostModules(references)
+func moduleFindings(references []model.ModuleReference) []api.Finding {
+	losses := model.DescribeLostModules(references)
 	if losses == "" {
 		return nil
 	}
-	return []api.Finding{{Check: "modules", Level: api.LevelError, Value: losses, Advice: broker.LostModuleRemedy}}
+	return []api.Finding{{Check: "modules", Level: api.LevelError, Value: losses, Advice: model.LostModuleRemedy}}
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 )
 
 // Shares of maxmemory.
@@ -23,7 +23,7 @@ const (
 const memoryAdvice = "raise maxmemory, or " + asManager + "remove what parley queue memory shows"
 
 // memoryWarning says what happens at a server's level of memory, or returns "" if it has room.
-func memoryWarning(m broker.ServerMemory) string {
+func memoryWarning(m model.ServerMemory) string {
 	switch {
 	case isFull(m):
 		return "Redis is full and rejects new work"
@@ -33,7 +33,7 @@ func memoryWarning(m broker.ServerMemory) string {
 	return ""
 }
 
-func isFull(m broker.ServerMemory) bool {
+func isFull(m model.ServerMemory) bool {
 	return m.Limit > 0 && float64(m.Used) >= full*float64(m.Limit)
 }
 
@@ -41,18 +41,18 @@ func isFull(m broker.ServerMemory) bool {
 const memoryTimeout = 500 * time.Millisecond
 
 // memoryByQueue returns a function that gives the memory of a queue's server. That is zero if the server does not report it.
-func (a *Admin) memoryByQueue(ctx context.Context) func(queue string) broker.ServerMemory {
+func (a *Admin) memoryByQueue(ctx context.Context) func(queue string) model.ServerMemory {
 	limited, cancel := context.WithTimeout(ctx, memoryTimeout)
 	defer cancel()
 	servers, _ := a.broker.ServerMemory(limited) // reading its queues reports an unreachable server
-	return func(queue string) broker.ServerMemory {
+	return func(queue string) model.ServerMemory {
 		address := a.broker.ServerOf(ctx, queue)
 		for _, s := range servers {
 			if address == "" || address == s.Addr {
 				return s
 			}
 		}
-		return broker.ServerMemory{}
+		return model.ServerMemory{}
 	}
 }
 
@@ -124,7 +124,7 @@ func (a *Admin) addPluginMemory(ctx context.Context, byQueue map[string]*api.Que
 			}
 		}
 	}
-	addModule := func(queue string, version *broker.DeployedVersion) {
+	addModule := func(queue string, version *model.DeployedVersion) {
 		parts, isPacked := payloads[version.Digest]
 		if !isPacked {
 			parts = map[string]int64{version.Digest: int64(version.Bytes)}

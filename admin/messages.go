@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF. The role operate may move only the message that
@@ -24,7 +25,7 @@ func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessage
 	if err == nil {
 		err = retryWhileLocked(ctx, func() error { return a.broker.DeadLetterMessageWith(ctx, req.Path, req.SequenceNumber, &s) })
 	}
-	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(broker.DeadLettered)}, err
+	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(model.DeadLettered)}, err
 }
 
 func (a *Admin) mayDeadLetter(ctx context.Context, req *api.DeadLetterMessageRequest) error {
@@ -66,7 +67,7 @@ func (a *Admin) EditMessage(ctx context.Context, req api.EditRequest) (api.Edite
 	if err != nil {
 		return api.Edited{}, err
 	}
-	var r broker.Receipt
+	var r model.Receipt
 	err = retryWhileLocked(ctx, func() (err error) {
 		r, err = a.broker.EditMessage(ctx, req.Path, req.SequenceNumber, m)
 		return err

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -54,7 +55,7 @@ func (a *Admin) NamespaceIncidents(ctx context.Context) ([]api.Incident, error) 
 	return append(list, hostIncidents(hosts)...), cmp.Or(databasesErr, settingsErr, lossesErr)
 }
 
-func databaseIncidents(d *broker.DatabaseReport) (list incidentList) {
+func databaseIncidents(d *model.DatabaseReport) (list incidentList) {
 	title := "Database " + d.Name + " needs attention"
 	switch {
 	case d.Error != "":
@@ -112,7 +113,7 @@ func lostDeployIncidents(hosts []hostsettings.Report) (list incidentList) {
 		case l.HasVersion && l.Digest == "":
 			steps = append(steps, "deploy "+l.Plugin+" and set its values")
 		case l.HasVersion:
-			steps = append(steps, "deploy version "+broker.ShortDigest(l.Digest)+" of "+l.Plugin)
+			steps = append(steps, "deploy version "+model.ShortDigest(l.Digest)+" of "+l.Plugin)
 		case l.HasRollback:
 			steps = append(steps, "end the trial of "+l.Plugin)
 		}

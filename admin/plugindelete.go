@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -43,7 +44,7 @@ func (a *Admin) PlanDeletePlugin(ctx context.Context, plugin string) (api.Plugin
 		"what it has sent to other queues or written to a database",
 		"a module that another plugin has deployed too, and an earlier one against which that is compressed",
 		"its name in the namespace's events, traffic history and list of removed definitions",
-		fmt.Sprintf("its usage, for %d days, to which a later plugin of its name adds", broker.UsageDays),
+		fmt.Sprintf("its usage, for %d days, to which a later plugin of its name adds", model.UsageDays),
 		"exported traces and logs, and each host's cache of modules until that expires",
 		"webhooks that name it and tokens with a pattern that matches it, which a later plugin of its name gets",
 		"sends to it that other queues could not deliver, as their transfer dead letters",
@@ -89,7 +90,7 @@ func (a *Admin) forgetBulkActions(ctx context.Context, queue string) error {
 }
 
 // deletable authorizes a deletion, and rejects what would stop it halfway.
-func (a *Admin) deletable(ctx context.Context, plugin string) (d broker.Deployment, err error) {
+func (a *Admin) deletable(ctx context.Context, plugin string) (d model.Deployment, err error) {
 	if err := mayManage(ctx, plugin); err != nil {
 		return d, err
 	}
@@ -116,10 +117,10 @@ func (a *Admin) deletable(ctx context.Context, plugin string) (d broker.Deployme
 }
 
 // stopForDeletion returns when no host has the plugin loaded, so that none can log for it or run it on a later queue of its name.
-func (a *Admin) stopForDeletion(ctx context.Context, was broker.Deployment) error {
+func (a *Admin) stopForDeletion(ctx context.Context, was model.Deployment) error {
 	var err error
 	if !was.Own.Deleting {
-		_, err = a.changeDeployment(ctx, was, func(d broker.Deployment) (broker.Deployment, error) {
+		_, err = a.changeDeployment(ctx, was, func(d model.Deployment) (model.Deployment, error) {
 			d.Own = new(*d.Own)
 			d.Own.Deleting = true
 			return d, nil

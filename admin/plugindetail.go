@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/text/near"
 )
@@ -38,7 +39,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		return api.PluginDetail{}, err
 	}
 	hosts := entry.hosts
-	var monitors []broker.MonitorReport
+	var monitors []model.MonitorReport
 	for _, h := range hosts {
 		monitors = append(monitors, h.MonitorReport)
 	}
@@ -74,20 +75,20 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 }
 
 // resolutionFor returns the points of the finest resolution that covers span.
-func resolutionFor(span time.Duration) (broker.HistoryResolution, error) {
-	for _, r := range broker.HistoryResolutions() {
+func resolutionFor(span time.Duration) (model.HistoryResolution, error) {
+	for _, r := range model.HistoryResolutions() {
 		if span > 0 && span <= time.Duration(r.Points)*r.Step {
 			r.Points = int((span + r.Step - 1) / r.Step)
 			return r, nil
 		}
 	}
-	return broker.HistoryResolution{}, broker.ErrInvalid.With("traffic history covers at most 24 hours, got %v", span)
+	return model.HistoryResolution{}, broker.ErrInvalid.With("traffic history covers at most 24 hours, got %v", span)
 }
 
 // checkPluginExists returns broker.ErrUnknownEntity unless a plugin is served, was deployed, or has left a log.
 func (a *Admin) checkPluginExists(ctx context.Context, plugin string) error {
 	logged := false
-	err := a.broker.Activity().Scan(ctx, activity.OutputLog(plugin), "", func(broker.ActivityEntry) bool {
+	err := a.broker.Activity().Scan(ctx, activity.OutputLog(plugin), "", func(model.ActivityEntry) bool {
 		logged = true
 		return false
 	})

@@ -13,13 +13,14 @@ import (
 	"parley/host"
 	"parley/internal/config/hostsettings"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
 // pluginEntry is a plugin of either kind as lists, history, memory and health show it. One that only runs its source has an empty deployment.
 // A host reports a template's plugin only while it has it loaded; for the others, its template says what it would report.
 type pluginEntry struct {
-	broker.Deployment
+	model.Deployment
 	hosts pluginHosts
 }
 
@@ -41,7 +42,7 @@ func (e *pluginEntry) queue() string {
 func (a *Admin) pluginEntry(ctx context.Context, name string) (pluginEntry, error) {
 	hosts, hostsErr := a.reportingHosts(ctx, name)
 	d, deploymentErr := a.broker.Deployment(ctx, name)
-	entries, err := a.entriesOf(ctx, []broker.Deployment{d}, map[string]pluginHosts{name: hosts})
+	entries, err := a.entriesOf(ctx, []model.Deployment{d}, map[string]pluginHosts{name: hosts})
 	return entries[0], cmp.Or(hostsErr, deploymentErr, err)
 }
 
@@ -66,10 +67,10 @@ func (a *Admin) chosenEntries(ctx context.Context, query api.PluginQuery, choose
 	if err := cmp.Or(hostsErr, deploymentsErr, namesErr, scopeErr); err != nil {
 		return nil, err
 	}
-	byName := map[string]broker.Deployment{}
+	byName := map[string]model.Deployment{}
 	for name := range served {
 		if served[name].areOfAFile() {
-			byName[name] = broker.Deployment{Plugin: name}
+			byName[name] = model.Deployment{Plugin: name}
 		}
 	}
 	for _, d := range ofFiles {
@@ -88,7 +89,7 @@ func (a *Admin) chosenEntries(ctx context.Context, query api.PluginQuery, choose
 	for _, d := range ofTemplates {
 		byName[d.Plugin] = d
 	}
-	var found []broker.Deployment
+	var found []model.Deployment
 	for _, name := range names {
 		if d, exists := byName[name]; exists { // or else it has just been deleted
 			found = append(found, d)
@@ -98,7 +99,7 @@ func (a *Admin) chosenEntries(ctx context.Context, query api.PluginQuery, choose
 }
 
 // entriesOf gives deployments their hosts. served has those that report each plugin.
-func (a *Admin) entriesOf(ctx context.Context, deployments []broker.Deployment, served map[string]pluginHosts) (entries []pluginEntry, err error) {
+func (a *Admin) entriesOf(ctx context.Context, deployments []model.Deployment, served map[string]pluginHosts) (entries []pluginEntry, err error) {
 	reports := sync.OnceValues(func() ([]hostsettings.Report, error) { return a.hostReports(ctx) })
 	for _, d := range deployments {
 		hosts, failed := served[d.Plugin].withIdle(&d, reports)
@@ -131,7 +132,7 @@ func (a *Admin) hostsByPluginWith(ctx context.Context, name string) (map[string]
 }
 
 // withIdle adds to the hosts of a template's plugin those that would load it. Such a host counts as running a version that any host has started.
-func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]hostsettings.Report, error)) (pluginHosts, error) {
+func (hosts pluginHosts) withIdle(d *model.Deployment, readReports func() ([]hostsettings.Report, error)) (pluginHosts, error) {
 	if d.Own == nil {
 		return hosts, nil
 	}
@@ -155,7 +156,7 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 		if hasPlan {
 			t.MaxReaders, t.Limits = plan.MaxReaders, plan.Limits
 		}
-		m := broker.MonitorReport{
+		m := model.MonitorReport{
 			Queue: d.Plugin, Plugin: d.Plugin, Digest: ifStarted(d.Digest), OnTrial: ifStarted(d.OnTrial()), Stamp: d.Own.Stamp,
 			State: string(host.Inactive), MaxReaders: t.MaxReaders, MemoryLimit: t.Limits.Memory, Limits: t.Limits,
 			Capabilities: strings.ReplaceAll(strings.Join(t.Capabilities, "\n"), ":"+t.Name, ":"+d.Plugin),
@@ -178,7 +179,7 @@ func (hosts pluginHosts) withIdle(d *broker.Deployment, readReports func() ([]ho
 
 // withForgottenRejections counts a version that no host has started as rejected by the idle hosts. Some try each new version at once, and forget
 // the result when they unload the plugin. A deploy that waits for that try must not use this.
-func (hosts pluginHosts) withForgottenRejections(d *broker.Deployment) pluginHosts {
+func (hosts pluginHosts) withForgottenRejections(d *model.Deployment) pluginHosts {
 	for _, digest := range []string{d.Canary.Digest, d.Digest} {
 		v, _ := d.Version(digest)
 		for i := range hosts {
@@ -191,12 +192,12 @@ func (hosts pluginHosts) withForgottenRejections(d *broker.Deployment) pluginHos
 }
 
 // addIdleMonitors adds to hosts a monitor for each of these queues that belongs to a template's plugin which they would load.
-func (a *Admin) addIdleMonitors(ctx context.Context, hosts []broker.HostReport, queues []string) error {
+func (a *Admin) addIdleMonitors(ctx context.Context, hosts []model.HostReport, queues []string) error {
 	deployments, readErr := a.broker.TemplatePlugins().Deployments(ctx, queues)
 	entries, err := a.entriesOf(ctx, deployments, byPlugin(hosts))
 	for i := range entries {
 		for _, idle := range entries[i].hosts {
-			if at := slices.IndexFunc(hosts, func(h broker.HostReport) bool { return h.Name == idle.name }); idle.isIdle && at >= 0 {
+			if at := slices.IndexFunc(hosts, func(h model.HostReport) bool { return h.Name == idle.name }); idle.isIdle && at >= 0 {
 				hosts[at].Monitors = append(hosts[at].Monitors, idle.MonitorReport)
 			}
 		}

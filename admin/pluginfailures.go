@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 )
 
 const (
@@ -60,7 +61,7 @@ func (a *Admin) JobFailures(ctx context.Context, job *api.Job) ([]api.PluginFail
 		}
 	}
 	return slices.DeleteFunc(failures, func(f api.PluginFailure) bool {
-		repeatsError := f.Reason == broker.ReasonWorkflowFailed
+		repeatsError := f.Reason == model.ReasonWorkflowFailed
 		return repeatsError || len(f.Output) == 0 && f.Stack == "" || f.Time.Time().Before(since)
 	}), err
 }
@@ -92,8 +93,8 @@ func (a *Admin) RecordFailure(ctx context.Context, uid string, f api.PluginFailu
 	}
 	data, err := json.Marshal(f)
 	if err == nil {
-		entry := broker.ActivityEntry{Keys: []string{uid, activity.StepKey(f.MessageID, f.SequenceNumber), activity.IDKey(f.MessageID)}, Data: data}
-		_, err = a.broker.Activity().Append(ctx, activity.FailureLog(f.Queue), capBytes, []broker.ActivityEntry{entry})
+		entry := model.ActivityEntry{Keys: []string{uid, activity.StepKey(f.MessageID, f.SequenceNumber), activity.IDKey(f.MessageID)}, Data: data}
+		_, err = a.broker.Activity().Append(ctx, activity.FailureLog(f.Queue), capBytes, []model.ActivityEntry{entry})
 	}
 	return err
 }
@@ -121,7 +122,7 @@ func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []stri
 	failures := []api.PluginFailure{}
 	for _, logName := range sortedSet(logs) {
 		seen := 0
-		err := a.broker.Activity().Scan(ctx, logName, "", func(e broker.ActivityEntry) bool {
+		err := a.broker.Activity().Scan(ctx, logName, "", func(e model.ActivityEntry) bool {
 			var f api.PluginFailure
 			if json.Unmarshal(e.Data, &f) == nil && f.Plugin == plugin {
 				failures = append(failures, f)
@@ -160,7 +161,7 @@ func (a *Admin) addFailures(ctx context.Context, steps []api.TraceStep) error {
 		if s.Queue != "" { // an attempt from a message's own history follows the message, and names no queue
 			queue = s.Queue
 		}
-		if s.Step != broker.StepAttempt || s.Text == "" {
+		if s.Step != model.StepAttempt || s.Text == "" {
 			continue
 		}
 		m := message{queue, activity.StepKey(s.ID, s.Number)}

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/internal/config/hostsettings"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 	"parley/internal/plugin/placement"
 	"parley/internal/text/english"
 )
@@ -30,7 +31,7 @@ var extendableWait = api.DefaultRolloutWait
 // pluginHost is one host's monitor of a plugin.
 type pluginHost struct {
 	name string
-	broker.MonitorReport
+	model.MonitorReport
 
 	// Of a template's plugin:
 	isIdle     bool // the host has not loaded it
@@ -45,7 +46,7 @@ func (a *Admin) hostsByPlugin(ctx context.Context) (map[string]pluginHosts, erro
 	return byPlugin(reports), err
 }
 
-func byPlugin(reports []broker.HostReport) map[string]pluginHosts {
+func byPlugin(reports []model.HostReport) map[string]pluginHosts {
 	hosts := map[string]pluginHosts{}
 	for _, h := range reports {
 		for _, m := range h.Monitors {
@@ -103,7 +104,7 @@ func (hosts pluginHosts) running() pluginHosts {
 func (hosts pluginHosts) awaitFirstDeploy() bool { return len(hosts) > 0 && len(hosts.running()) == 0 }
 
 // awaitsFirstDeploy reports whether a host has no version to try for a plugin that cannot run.
-func awaitsFirstDeploy(m *broker.MonitorReport) bool {
+func awaitsFirstDeploy(m *model.MonitorReport) bool {
 	return m.Paused && m.Digest == "" && m.Refused == "" && m.RecessEnds.IsZero()
 }
 
@@ -113,7 +114,7 @@ func (hosts pluginHosts) allReject(digest string) bool {
 }
 
 // effective is d with the version that hosts fell back to, if all of them reject the deployed one.
-func (hosts pluginHosts) effective(d broker.Deployment) broker.Deployment {
+func (hosts pluginHosts) effective(d model.Deployment) model.Deployment {
 	if !hosts.allReject(d.Digest) {
 		return d
 	}
@@ -126,7 +127,7 @@ func (hosts pluginHosts) effective(d broker.Deployment) broker.Deployment {
 }
 
 // withoutUnstarted is d as it was before its deployed version, if no host has ever started that. A rollback must not lead there.
-func withoutUnstarted(d broker.Deployment) broker.Deployment {
+func withoutUnstarted(d model.Deployment) model.Deployment {
 	switch v, _ := d.Version(d.Digest); {
 	case !v.Unstarted:
 	case v.Before == "":
@@ -245,10 +246,10 @@ func rollbackAdvice(plugin string) string {
 func (a *Admin) awaitDeployed(ctx context.Context, d api.Deployed, timeout time.Duration, progress func(api.RolloutProgress)) (api.Rollout, error) {
 	hosts, incomplete, err := a.awaitHosts(ctx, hostWait{plugin: d.Plugin, timeout: timeout, progress: progress, check: func(h *pluginHost) (bool, string) {
 		if h.Digest == "" && h.Refused == d.SHA256 {
-			return true, fmt.Sprintf("host %s runs no version, since %s cannot run there: %s", h.name, broker.ShortDigest(d.SHA256), h.Refusal)
+			return true, fmt.Sprintf("host %s runs no version, since %s cannot run there: %s", h.name, model.ShortDigest(d.SHA256), h.Refusal)
 		}
 		if h.Digest != d.SHA256 && h.Refused == d.SHA256 {
-			return true, fmt.Sprintf("host %s keeps version %s, since %s cannot run there: %s", h.name, broker.ShortDigest(h.Digest), broker.ShortDigest(d.SHA256), h.Refusal)
+			return true, fmt.Sprintf("host %s keeps version %s, since %s cannot run there: %s", h.name, model.ShortDigest(h.Digest), model.ShortDigest(d.SHA256), h.Refusal)
 		}
 		return h.Digest == d.SHA256, ""
 	}})

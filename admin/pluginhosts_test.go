@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -22,8 +22,8 @@ func TestOnlyTheDefaultWaitOutlastsACompilation(t *testing.T) {
 		stamp                string // of a template's plugin, whose start counts too
 	}{{extendableWait, true, true, ""}, {extendableWait, false, false, ""}, {hostPollInterval, true, false, ""}, {extendableWait, false, true, "s"}} {
 		publish := func(digest string) {
-			monitor := broker.MonitorReport{Queue: "q", Plugin: "p", Digest: digest, Compiling: c.compiling, Stamp: c.stamp}
-			must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{monitor}}, time.Hour))
+			monitor := model.MonitorReport{Queue: "q", Plugin: "p", Digest: digest, Compiling: c.compiling, Stamp: c.stamp}
+			must(t, a.broker.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{monitor}}, time.Hour))
 		}
 		publish("old")
 		polls := 0
@@ -45,8 +45,8 @@ func TestOnlyAnUnscopedTokenSeesWhoHoldsTheMemory(t *testing.T) {
 	must(t, a.CreateQueue(t.Context(), "q"))
 	_, err := a.client.Send(t.Context(), "q", api.Outgoing{})
 	must(t, err)
-	monitor := broker.MonitorReport{Queue: "q", Plugin: "p", WaitsFor: bottleneck.Memory, MemoryHolders: "plugin payroll holds 1 GiB"}
-	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{monitor}}, time.Hour))
+	monitor := model.MonitorReport{Queue: "q", Plugin: "p", WaitsFor: bottleneck.Memory, MemoryHolders: "plugin payroll holds 1 GiB"}
+	must(t, a.broker.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{monitor}}, time.Hour))
 	for _, scopes := range [][]string{nil, {"q"}} {
 		var q api.Queue
 		redistest.Eventually(t, "the wait for memory", func() bool {

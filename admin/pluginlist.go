@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Plugins returns the plugins that a host serves or that were deployed, by name. A scope covers a plugin whose queues it all covers.
@@ -55,7 +56,7 @@ func (a *Admin) describePlugins(ctx context.Context, entries []pluginEntry) ([]a
 	return plugins, nil
 }
 
-func (a *Admin) describePlugin(ctx context.Context, d *broker.Deployment, hosts pluginHosts, queues []string) (api.Plugin, error) {
+func (a *Admin) describePlugin(ctx context.Context, d *model.Deployment, hosts pluginHosts, queues []string) (api.Plugin, error) {
 	trial, err := a.trialOf(ctx, d)
 	v, _ := d.Version(d.Digest)
 	p := api.Plugin{

@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 )
 
 // logPollInterval is how often a follower looks for new lines. Hosts write twice a second, whether or not there is one.
@@ -51,7 +52,7 @@ func (a *Admin) PluginLogs(ctx context.Context, req api.PluginLogsRequest, yield
 		return p.InScope(l.Queue) && (l.Dropped > 0 || slices.Index(levels, l.Level) >= lowest && isOfMessage)
 	}
 	if req.MessageID != "" && (req.Last > 0 || req.After != "") { // those reads can meet a line of a batch before the one that lists its messages
-		if err := r.store.Scan(ctx, r.logName, "", func(e broker.ActivityEntry) bool { r.decode(e); return true }); err != nil {
+		if err := r.store.Scan(ctx, r.logName, "", func(e model.ActivityEntry) bool { r.decode(e); return true }); err != nil {
 			return err
 		}
 	}
@@ -77,7 +78,7 @@ type logReader struct {
 	stopped bool // by yield
 }
 
-func (r *logReader) decode(e broker.ActivityEntry) (_ api.PluginLogLine, wanted bool) {
+func (r *logReader) decode(e model.ActivityEntry) (_ api.PluginLogLine, wanted bool) {
 	var line activity.StoredLine
 	err := json.Unmarshal(e.Data, &line)
 	line.ID = e.ID
@@ -88,7 +89,7 @@ func (r *logReader) decode(e broker.ActivityEntry) (_ api.PluginLogLine, wanted 
 func (r *logReader) readLast(ctx context.Context, n int) error {
 	var lines []api.PluginLogLine
 	newest := ""
-	err := r.store.Scan(ctx, r.logName, "", func(e broker.ActivityEntry) bool {
+	err := r.store.Scan(ctx, r.logName, "", func(e model.ActivityEntry) bool {
 		newest = cmp.Or(newest, e.ID)
 		line, wanted := r.decode(e)
 		if last := len(lines) - 1; wanted && line.Dropped > 0 && last >= 0 && lines[last].Dropped > 0 {
@@ -107,7 +108,7 @@ func (r *logReader) readLast(ctx context.Context, n int) error {
 }
 
 func (r *logReader) readNew(ctx context.Context) error {
-	return r.store.Scan(ctx, r.logName, r.after, func(e broker.ActivityEntry) bool {
+	return r.store.Scan(ctx, r.logName, r.after, func(e model.ActivityEntry) bool {
 		r.after = e.ID
 		line, wanted := r.decode(e)
 		r.stopped = wanted && !r.yield(line)

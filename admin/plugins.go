@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	canary "parley/internal/plugin/rollout"
 	"parley/internal/text/near"
 	"parley/internal/workflow"
@@ -73,7 +74,7 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 	if err != nil {
 		return nil, err
 	}
-	held = slices.DeleteFunc(held, func(v broker.HeldVersion) bool { return v.Plugin != plugin })
+	held = slices.DeleteFunc(held, func(v model.HeldVersion) bool { return v.Plugin != plugin })
 	d, err := a.deployment(ctx, plugin)
 	if err != nil && (len(held) == 0 || !errors.Is(err, broker.ErrUnknownEntity)) {
 		return nil, err
@@ -118,12 +119,12 @@ func (a *Admin) PluginTrial(ctx context.Context, plugin string) (api.Trial, erro
 }
 
 // trialOf returns nil if d has no trial and no aborted canary.
-func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, error) {
+func (a *Admin) trialOf(ctx context.Context, d *model.Deployment) (*api.Trial, error) {
 	if d.OnTrial() == "" {
 		if d.GivenUp == nil {
 			return nil, nil
 		}
-		trial := api.NewTrial(d, &broker.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current})
+		trial := api.NewTrial(d, &model.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current})
 		held, err := a.broker.HeldVersions(ctx)
 		trial.Warnings = strandedJobWarnings(d, held)
 		return trial, err
@@ -140,14 +141,14 @@ func (a *Admin) trialOf(ctx context.Context, d *broker.Deployment) (*api.Trial, 
 	return trial, nil
 }
 
-func (a *Admin) trialCounts(ctx context.Context, d *broker.Deployment) (broker.Trial, error) {
+func (a *Admin) trialCounts(ctx context.Context, d *model.Deployment) (model.Trial, error) {
 	counts, err := a.broker.Trial(ctx, d.Plugin, d.Trial)
 	workflow.ForgetRepairedService(ctx, a.broker, &counts, d.Canary.Digest)
 	return counts, err
 }
 
 // deployment returns the deployment of a plugin, or broker.ErrUnknownEntity if it was never deployed.
-func (a *Admin) deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+func (a *Admin) deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	d, err := a.broker.Deployment(ctx, plugin)
 	if err != nil || d.Revision > 0 {
 		return d, err

@@ -15,6 +15,7 @@ import (
 	"parley/host/guest"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/model/caller"
 	"parley/internal/plugin/templates"
 	"parley/internal/text/english"
@@ -53,9 +54,9 @@ func (a *Admin) SetPluginValues(ctx context.Context, req api.PluginValuesRequest
 		return api.PluginValues{}, err
 	}
 	var warnings []string
-	d, _, err = a.changeOrCreate(ctx, d, func(d broker.Deployment) (broker.Deployment, error) {
+	d, _, err = a.changeOrCreate(ctx, d, func(d model.Deployment) (model.Deployment, error) {
 		warnings = valueWarnings(&req, d.Own)
-		d.Own = &broker.OwnValues{
+		d.Own = &model.OwnValues{
 			Stamp: rand.Text(), Plan: *cmp.Or(req.Plan, &d.Own.Plan), Config: patched(d.Own.Config, req.Config), Secrets: patched(d.Own.Secrets, secrets),
 		}
 		return d, checkValueSizes(d.Own)
@@ -103,7 +104,7 @@ func (a *Admin) checkPlan(ctx context.Context, req *api.PluginValuesRequest, tem
 
 // valueWarnings are no errors, so that a repeated removal succeeds, and since a secret may really end with a space.
 // They do not quote the name of a secret that is not stored, which may be the secret by mistake.
-func valueWarnings(req *api.PluginValuesRequest, stored *broker.OwnValues) (warnings []string) {
+func valueWarnings(req *api.PluginValuesRequest, stored *model.OwnValues) (warnings []string) {
 	for _, key := range slices.Sorted(maps.Keys(req.Config)) {
 		if _, exists := stored.Config[key]; req.Config[key] == nil && !exists {
 			warnings = append(warnings, fmt.Sprintf("there is no config value %.80q, so it was not removed; check the key", key))
@@ -133,8 +134,8 @@ func checkValues(req *api.PluginValuesRequest) error {
 		return value == nil || utf8.ValidString(*value) && !strings.ContainsRune(*value, 0)
 	}
 	for key, value := range req.Config {
-		if key == "" || len(key) > broker.MaxTypeName || !isText(&key) || !isText(value) {
-			return broker.ErrInvalid.With("the config key %.80q must have 1 to %d bytes, and it and its value must be UTF-8 without a zero byte", key, broker.MaxTypeName)
+		if key == "" || len(key) > model.MaxTypeName || !isText(&key) || !isText(value) {
+			return broker.ErrInvalid.With("the config key %.80q must have 1 to %d bytes, and it and its value must be UTF-8 without a zero byte", key, model.MaxTypeName)
 		}
 		if value != nil && key != strings.TrimSpace(key) { // one that release 0.9 has stored can be removed
 			return broker.ErrInvalid.With("the config key %.80q begins or ends with a space, so the plugin would not find it; leave that out", key)
@@ -142,7 +143,7 @@ func checkValues(req *api.PluginValuesRequest) error {
 	}
 	for name, value := range req.Secrets {
 		if config.CheckCapability(string(guest.SecretOf)+name) != nil {
-			return broker.ErrInvalid.With("the name of a secret has 1 to %d letters, digits and _, and does not start with a digit", broker.MaxTypeName)
+			return broker.ErrInvalid.With("the name of a secret has 1 to %d letters, digits and _, and does not start with a digit", model.MaxTypeName)
 		}
 		if !isText(value) || value != nil && (*value == "" || len(*value) > maxOwnValueBytes) {
 			return broker.ErrInvalid.With("the secret %s must be 1 byte to %s of UTF-8 without a zero byte; encode binary data as base64", name, english.Bytes(maxOwnValueBytes))
@@ -156,7 +157,7 @@ var errTooManyValues = caller.OwnLimit{
 	Err:     broker.ErrQuota.With("a plugin can have %d config values and secrets, with %s in all; remove some", maxOwnValues, english.Bytes(maxOwnValueBytes)),
 }
 
-func checkValueSizes(own *broker.OwnValues) error {
+func checkValueSizes(own *model.OwnValues) error {
 	bytes := 0
 	for key, value := range own.Config {
 		bytes += len(key) + len(value)
@@ -219,7 +220,7 @@ func (a *Admin) awaitValues(ctx context.Context, req *api.PluginValuesRequest) (
 }
 
 // valuesOf returns nil unless d is that of a template's plugin.
-func (a *Admin) valuesOf(ctx context.Context, d *broker.Deployment) (*api.PluginValues, error) {
+func (a *Admin) valuesOf(ctx context.Context, d *model.Deployment) (*api.PluginValues, error) {
 	if d.Own == nil {
 		return nil, nil
 	}

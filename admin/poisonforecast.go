@@ -7,6 +7,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -51,7 +52,7 @@ func (a *Admin) poisonForecast(ctx context.Context, q *broker.QueueInfo) (string
 }
 
 func parksByDefault(m *broker.Message) bool {
-	return m.Conversation == "" || m.Kind == broker.KindApp && !jobview.IsWorkflowService(m.FarService) && m.Properties[broker.PropertyCall] == ""
+	return m.Conversation == "" || m.Kind == broker.KindApp && !jobview.IsWorkflowService(m.FarService) && m.Properties[model.PropertyCall] == ""
 }
 
 func afterDeadLetter(q *broker.QueueInfo, m *broker.Message) string {

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -82,7 +83,7 @@ func TestEveryUseCaseAuthorizes(t *testing.T) {
 	const secret = "secretqueue"
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
 	addDeadLetters(t, a, secret, "Bad", 1)
-	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: secret, Plugin: secret}}}, time.Hour))
+	must(t, a.broker.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: secret, Plugin: secret}}}, time.Hour))
 	lists := strings.Fields("QueueNames Queues QueuesAfter Topics TopicsAfter Schedules Hosts Workers Monitor NamespaceIncidents Plugins SearchPlugins ChoosePlugins Events EventCursor History Trace BulkActions")
 	// Any other use case counts as a write, so a new one that checks only for reading fails.
 	reads := append(strings.Fields(`AllDefinitions Audit BulkAction Databases MemoryUsage ServerMemory DeadLetter DeadLetterGroups DeadLetterState DeadLetters Definition
@@ -145,16 +146,16 @@ func TestADeployerSeesNothingOfMessagesOrOtherPlugins(t *testing.T) {
 	t.Parallel()
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
 	must(t, a.CreateQueue(t.Context(), "q"))
-	monitors := []broker.MonitorReport{{Queue: "q", Plugin: "shop", Recess: "secret error"}, {Queue: "r", Plugin: "secrets"}}
-	must(t, a.broker.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: monitors}, time.Hour))
+	monitors := []model.MonitorReport{{Queue: "q", Plugin: "shop", Recess: "secret error"}, {Queue: "r", Plugin: "secrets"}}
+	must(t, a.broker.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: monitors}, time.Hour))
 	digest, err := a.broker.StoreModule(t.Context(), []byte("module"))
 	must(t, err)
 	for _, m := range monitors {
-		d := broker.Deployment{Plugin: m.Plugin}
-		d, err = a.broker.ChangeDeployment(t.Context(), d, d.TryShadow(broker.DeployedVersion{Digest: digest}))
+		d := model.Deployment{Plugin: m.Plugin}
+		d, err = a.broker.ChangeDeployment(t.Context(), d, d.TryShadow(model.DeployedVersion{Digest: digest}))
 		must(t, err)
-		counts := broker.Trial{Compared: 1, Different: 1, Differences: map[string]broker.FieldDifference{"effects[0].body.secret": {Count: 1}}}
-		_, _, err = a.broker.CountTrial(t.Context(), m.Plugin, d.Trial, broker.TrialReport{Trial: counts})
+		counts := model.Trial{Compared: 1, Different: 1, Differences: map[string]model.FieldDifference{"effects[0].body.secret": {Count: 1}}}
+		_, _, err = a.broker.CountTrial(t.Context(), m.Plugin, d.Trial, model.TrialReport{Trial: counts})
 		must(t, err)
 	}
 	for role, wantsSecrets := range map[api.Role]bool{api.RoleManage: true, api.RoleDeploy: false} {

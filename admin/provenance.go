@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // maxNoteBytes keeps a deployment small, since every host reads it whole at each change.
@@ -33,5 +34,5 @@ func (d *rollout) unrecordedNoteWarnings(ctx context.Context) []string {
 	if v, _ := current.Version(d.version.Digest); err != nil || d.req.Note == "" || d.req.Note == v.Note {
 		return nil
 	}
-	return []string{fmt.Sprintf("the note is not recorded, because version %s was already deployed", broker.ShortDigest(d.version.Digest))}
+	return []string{fmt.Sprintf("the note is not recorded, because version %s was already deployed", model.ShortDigest(d.version.Digest))}
 }

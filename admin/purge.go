@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -30,7 +31,7 @@ func (a *Admin) PlanPurge(ctx context.Context, req api.PurgeRequest) (api.PurgeP
 	if err != nil {
 		return plan, err
 	}
-	err = a.broker.WalkDead(ctx, req.Path, broker.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, func(*broker.Message) bool {
+	err = a.broker.WalkDead(ctx, req.Path, model.DeadLetterWalk{Last: plan.Last, Wanted: wanted}, func(*broker.Message) bool {
 		plan.Messages++
 		return true
 	})
@@ -73,7 +74,7 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 		result.Purged, err = a.broker.PurgePlanned(ctx, broker.PurgePlan{Path: plan.Path, Messages: plan.Messages, Last: plan.Last, Numbering: plan.Numbering})
 	case plan.Messages > 0:
 		noun = "dead letter"
-		result.Purged, err = a.broker.Discard(ctx, plan.Path, broker.DeadLetterWalk{Last: plan.Last, Numbering: plan.Numbering, Wanted: wanted}, plan.Messages)
+		result.Purged, err = a.broker.Discard(ctx, plan.Path, model.DeadLetterWalk{Last: plan.Last, Numbering: plan.Numbering, Wanted: wanted}, plan.Messages)
 	}
 	if err != nil {
 		return result, fmt.Errorf("%d of %s were deleted: %w", result.Purged, english.Plural(plan.Messages, noun), err)

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -141,7 +142,7 @@ func (a *Admin) PlanDeleteQueue(ctx context.Context, req api.DeleteQueueRequest)
 	if err := mayManage(ctx, req.Name); err != nil {
 		return api.DeleteQueuePlan{}, err
 	}
-	plan := api.DeleteQueuePlan{Name: req.Name, Force: req.Force, Last: broker.AnyNumber}
+	plan := api.DeleteQueuePlan{Name: req.Name, Force: req.Force, Last: model.AnyNumber}
 	q, err := a.broker.Queue(ctx, req.Name)
 	if plan.Missing = errors.Is(err, broker.ErrUnknownEntity); plan.Missing {
 		return plan, nil

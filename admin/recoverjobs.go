@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 )
 
 // withdrawnVersions returns the digests of the withdrawn versions that workflows of a queue are pinned to.
@@ -28,7 +29,7 @@ func (a *Admin) withdrawnVersions(ctx context.Context, queue string) (map[string
 // needsRetry reports whether a recovered job would otherwise stay parked or in backoff. A step whose result could not be stored has run, and
 // must not run again.
 func needsRetry(job *broker.Job) bool {
-	return job.Status == broker.JobRetrying || job.DeadLettered && job.Reason != broker.ReasonInvalidResult
+	return job.Status == broker.JobRetrying || job.DeadLettered && job.Reason != model.ReasonInvalidResult
 }
 
 // move carries out the plan of a member, and returns its outcome.

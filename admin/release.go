@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // maxReleasePlugins bounds the script that switches them.
@@ -34,12 +35,12 @@ func (a *Admin) PlanRelease(ctx context.Context, req api.ReleaseRequest) (api.Re
 // one that should stay runs another version. It ends the trials of those that stay.
 func (a *Admin) SwitchRelease(ctx context.Context, req api.ReleaseRequest) (api.Release, error) {
 	var ended []string
-	before, after, err := a.changeTogether(ctx, namesOf(req.Plugins), func(entries []pluginEntry, changed map[string]broker.Deployment) error {
+	before, after, err := a.changeTogether(ctx, namesOf(req.Plugins), func(entries []pluginEntry, changed map[string]model.Deployment) error {
 		now, err := a.broker.BulkState().Now(ctx)
 		if err != nil {
 			return err
 		}
-		var switched []*broker.DeployedVersion
+		var switched []*model.DeployedVersion
 		ended = nil
 		for i := range entries {
 			e, p := &entries[i], &req.Plugins[i]
@@ -54,7 +55,7 @@ func (a *Admin) SwitchRelease(ctx context.Context, req api.ReleaseRequest) (api.
 				switched = append(switched, &changed[e.Plugin].History[0])
 			case e.OnTrial() != "": // as after a revert: the file no longer has that version
 				changed[e.Plugin], _ = e.RollBack("") // it only ends the trial
-				ended = append(ended, "ended the trial of version "+broker.ShortDigest(e.OnTrial())+" of plugin "+e.Plugin+", which the file does not have")
+				ended = append(ended, "ended the trial of version "+model.ShortDigest(e.OnTrial())+" of plugin "+e.Plugin+", which the file does not have")
 			}
 		}
 		for _, v := range switched {
@@ -72,7 +73,7 @@ func (a *Admin) SwitchRelease(ctx context.Context, req api.ReleaseRequest) (api.
 }
 
 // released returns the deployment with p as its stable version, at the front of a history of its own.
-func (a *Admin) released(ctx context.Context, e *pluginEntry, p *api.ReleasePlugin) (broker.Deployment, error) {
+func (a *Admin) released(ctx context.Context, e *pluginEntry, p *api.ReleasePlugin) (model.Deployment, error) {
 	if refusals := e.hosts.refusals(p.SHA256); len(refusals) > 0 {
 		return e.Deployment, conflict{errors.New("host " + refusals[0].Host + " rejects the new version of plugin " + e.Plugin + ": " + refusals[0].Refusal)}
 	}
@@ -81,7 +82,7 @@ func (a *Admin) released(ctx context.Context, e *pluginEntry, p *api.ReleasePlug
 		return to, cmp.Or(err, a.checkCanary(ctx, &e.Deployment))
 	}
 	if p.First == nil || p.First.Plugin != e.Plugin || e.stable() != "" || len(e.hosts) == 0 {
-		return e.Deployment, broker.ErrDeployedMeanwhile.With("version %s of plugin %s neither runs nor is on trial any more", broker.ShortDigest(p.SHA256), e.Plugin)
+		return e.Deployment, broker.ErrDeployedMeanwhile.With("version %s of plugin %s neither runs nor is on trial any more", model.ShortDigest(p.SHA256), e.Plugin)
 	}
 	first, _, err := a.newRollout(ctx, *p.First, nil)
 	if err != nil {
@@ -140,7 +141,7 @@ func (e *pluginEntry) checkReleasable(digest string) error {
 	switch {
 	case hasOtherTimedTrial(&e.Deployment, digest):
 		return broker.ErrDeployedMeanwhile.With("another deploy has version %s of plugin %s on trial until %s; wait for it, or end it with parley rollback",
-			broker.ShortDigest(e.OnTrial()), e.Plugin, e.TrialDeadline.Format(time.RFC3339))
+			model.ShortDigest(e.OnTrial()), e.Plugin, e.TrialDeadline.Format(time.RFC3339))
 	case e.Digest == "" && e.stable() != "" && !e.hosts.running().allRun(e.stable()):
 		return conflict{errors.New("the hosts run different sources of plugin " + e.Plugin + "; give them the same, or use parley plugin deploy")}
 	case e.stable() != digest && e.stable() != "" && e.hosts.allReject(e.Digest):
@@ -149,7 +150,7 @@ func (e *pluginEntry) checkReleasable(digest string) error {
 	return nil
 }
 
-func hasOtherTimedTrial(d *broker.Deployment, digest string) bool {
+func hasOtherTimedTrial(d *model.Deployment, digest string) bool {
 	return !d.TrialDeadline.IsZero() && d.OnTrial() != digest
 }
 
@@ -163,9 +164,9 @@ func (e *pluginEntry) changeTo(digest, status string) api.Deployed {
 
 // changeTogether stores in one step what decide puts into changed, and decides again if any of the plugins has changed meanwhile. before is what
 // it read first.
-func (a *Admin) changeTogether(ctx context.Context, plugins []string, decide func(entries []pluginEntry, changed map[string]broker.Deployment) error) (before, after []pluginEntry, err error) {
+func (a *Admin) changeTogether(ctx context.Context, plugins []string, decide func(entries []pluginEntry, changed map[string]model.Deployment) error) (before, after []pluginEntry, err error) {
 	for {
-		changed := map[string]broker.Deployment{}
+		changed := map[string]model.Deployment{}
 		if after, err = a.releaseEntries(ctx, plugins); err == nil {
 			err = decide(after, changed)
 		}
@@ -175,7 +176,7 @@ func (a *Admin) changeTogether(ctx context.Context, plugins []string, decide fun
 		if err != nil || len(changed) == 0 {
 			return before, after, err
 		}
-		var read []broker.Deployment
+		var read []model.Deployment
 		for i, e := range after {
 			read = append(read, e.Deployment)
 			if to, isChanged := changed[e.Plugin]; isChanged {

@@ -7,18 +7,19 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
 func TestTheSwitchOfAReleaseIsBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	a := connect(t, redistest.Shared(t).URL(), redistest.Namespace(t))
-	var read []broker.Deployment
-	changed := map[string]broker.Deployment{}
+	var read []model.Deployment
+	changed := map[string]model.Deployment{}
 	for i := range maxReleasePlugins {
 		name := fmt.Sprint("p", i)
-		read = append(read, broker.Deployment{Plugin: name})
-		changed[name] = broker.Deployment{Plugin: name, History: []broker.DeployedVersion{{Note: strings.Repeat("x", 33<<10)}}}
+		read = append(read, model.Deployment{Plugin: name})
+		changed[name] = model.Deployment{Plugin: name, History: []model.DeployedVersion{{Note: strings.Repeat("x", 33<<10)}}}
 	}
 	err := a.broker.ChangeDeployments(t.Context(), read, changed)
 	if !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), "split the config file") {

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -15,10 +16,10 @@ import (
 func (a *Admin) RollBackRelease(ctx context.Context, req api.ReleaseRollbackRequest) (api.Release, error) {
 	r, isDecided := api.Release{ID: req.Release}, req.Release != ""
 	isTriedLater := func(e pluginEntry) bool {
-		v, isKept := e.Version(cmp.Or(e.OnTrial(), e.Unpromoted, cmp.Or(e.GivenUp, &broker.GivenUp{}).Digest))
+		v, isKept := e.Version(cmp.Or(e.OnTrial(), e.Unpromoted, cmp.Or(e.GivenUp, &model.GivenUp{}).Digest))
 		return isKept && releaseID(v.Time) > r.ID
 	}
-	before, after, err := a.changeTogether(ctx, req.Plugins, func(entries []pluginEntry, changed map[string]broker.Deployment) (err error) {
+	before, after, err := a.changeTogether(ctx, req.Plugins, func(entries []pluginEntry, changed map[string]model.Deployment) (err error) {
 		latest := latestRelease(entries)
 		if !isDecided { // only once, so that a retry cannot go back further
 			r.ID, isDecided = latest, true
@@ -27,7 +28,7 @@ func (a *Admin) RollBackRelease(ctx context.Context, req api.ReleaseRollbackRequ
 			}
 		}
 		isOfRelease := func(e pluginEntry) bool {
-			return slices.ContainsFunc(e.History, func(v broker.DeployedVersion) bool { return v.Release == r.ID })
+			return slices.ContainsFunc(e.History, func(v model.DeployedVersion) bool { return v.Release == r.ID })
 		}
 		if req.Release != "" && !slices.ContainsFunc(entries, isOfRelease) {
 			return broker.ErrUnknownModule.With("these plugins have no such release as %.40q; parley plugin history shows the ids", r.ID)
@@ -61,10 +62,10 @@ func (a *Admin) RollBackRelease(ctx context.Context, req api.ReleaseRollbackRequ
 }
 
 // takeBack puts the plugins of a release into changed, each with its version before that. It describes those that have none.
-func takeBack(release string, entries []pluginEntry, changed map[string]broker.Deployment) (remains []string, err error) {
+func takeBack(release string, entries []pluginEntry, changed map[string]model.Deployment) (remains []string, err error) {
 	canGoBack, found, size := false, 0, 0
 	for _, e := range entries {
-		i := slices.IndexFunc(e.History, func(v broker.DeployedVersion) bool { return v.Release == release })
+		i := slices.IndexFunc(e.History, func(v model.DeployedVersion) bool { return v.Release == release })
 		if i < 0 || release == "" {
 			continue
 		}
@@ -79,7 +80,7 @@ func takeBack(release string, entries []pluginEntry, changed map[string]broker.D
 				return nil, err
 			}
 			// A version that a later release brought back has that one's predecessor, so a further rollback would mix releases.
-			if k := slices.IndexFunc(to.History, func(v broker.DeployedVersion) bool { return v.Digest == to.Digest }); to.History[k].Release > release {
+			if k := slices.IndexFunc(to.History, func(v model.DeployedVersion) bool { return v.Digest == to.Digest }); to.History[k].Release > release {
 				to.History[k].Before = ""
 			}
 			changed[e.Plugin] = to

@@ -12,6 +12,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
@@ -82,10 +83,10 @@ func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt
 	switch {
 	case result.Outcome != cases.Committed:
 		return result, conflict{fmt.Errorf("the dead letter %d of %s stays, since this version does not commit it", m.SequenceNumber, req.Path)}
-	case broker.FailsMessage(settlement) || broker.Defers(settlement):
+	case model.FailsMessage(settlement) || model.Defers(settlement):
 		return result, broker.ErrDeadLetterAgain.With("this version has the message dead-lettered, retried or deferred, so %d of %s stays", m.SequenceNumber, req.Path)
 	}
-	broker.AutoEnd(settlement)
+	model.AutoEnd(settlement)
 	return result, a.broker.CommitDead(ctx, req.Path, m, settlement.Unit.State, settlement.Effects)
 }
 
@@ -115,7 +116,7 @@ type replayRun struct {
 }
 
 // attempt runs a module on a dead letter as if it had been resubmitted. The broker checks the effects, but applies none.
-func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, run replayRun) (Replayed, *broker.Settlement, error) {
+func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, run replayRun) (Replayed, *model.Settlement, error) {
 	unit, err := a.replayUnit(ctx, m)
 	if err != nil {
 		return Replayed{}, nil, err
@@ -143,10 +144,10 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 		return Replayed{}, nil, err
 	}
 	shown := ran
-	shown.Settlement.Effects = slices.DeleteFunc(slices.Clone(ran.Settlement.Effects), func(e broker.Effect) bool { return e.Kind == broker.EffectReceipt })
+	shown.Settlement.Effects = slices.DeleteFunc(slices.Clone(ran.Settlement.Effects), func(e model.Effect) bool { return e.Kind == model.EffectReceipt })
 	want := cases.WantOf(&shown)
 	if unit.Group != "" {
-		want.SetState(broker.StateAfter(unit.State, ran.Settlement.Effects))
+		want.SetState(model.StateAfter(unit.State, ran.Settlement.Effects))
 	}
 	replay, err := NewReplay(&want, plugin.Digest())
 	if err != nil {
@@ -185,12 +186,12 @@ func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncat
 	}
 }
 
-func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*broker.Unit, error) {
+func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*model.Unit, error) {
 	state, err := a.DeadLetterState(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{cases.Undead(m)}, State: state, AutoEnd: true}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{cases.Undead(m)}, State: state, AutoEnd: true}
 	switch {
 	case m.Conversation != "":
 		unit.Group = "g:" + m.Group

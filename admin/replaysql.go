@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // sqlStop fails the handler's first statement, and records it without its parameters.
@@ -29,7 +30,7 @@ func (a *Admin) runInTransaction(ctx context.Context, db host.Database, runner h
 	inv.Unit.Messages[0].ResubmitCount++
 	tx, res := db.Begin(ctx, inv, "")
 	if tx == nil {
-		if res.Settlement.Unit = inv.Unit; res.Settlement.Verdict == broker.VerdictRelease {
+		if res.Settlement.Unit = inv.Unit; res.Settlement.Verdict == model.VerdictRelease {
 			return res, broker.ErrGroupLocked.With("a reader has the session or conversation of dead letter %d: try again", m.SequenceNumber)
 		}
 		return res, nil
@@ -39,14 +40,14 @@ func (a *Admin) runInTransaction(ctx context.Context, db host.Database, runner h
 		inv.SQL = tx
 		res = runner.Run(ctx, inv)
 	} else {
-		res.Settlement.Verdict, err = broker.VerdictRelease, fmt.Errorf("read the state of dead letter %d: %w", m.SequenceNumber, err)
+		res.Settlement.Verdict, err = model.VerdictRelease, fmt.Errorf("read the state of dead letter %d: %w", m.SequenceNumber, err)
 	}
 	tx.Handled(&res)
-	if s := &res.Settlement; !commit || broker.FailsMessage(s) || broker.Defers(s) {
-		tx.End(ctx, &host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}})
+	if s := &res.Settlement; !commit || model.FailsMessage(s) || model.Defers(s) {
+		tx.End(ctx, &host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}})
 		return res, err
 	}
-	broker.AutoEnd(&res.Settlement)
+	model.AutoEnd(&res.Settlement)
 	inv.Unit.AutoEnd = false // its ends are in the receipt now
 	tx.End(ctx, &res)
 	return res, err

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -122,7 +123,7 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 	return job, nil
 }
 
-func (a *Admin) startRerun(ctx context.Context, queue string, s *rerunSource, opt api.RerunOptions, rerun broker.JobRerun) (broker.Job, error) {
+func (a *Admin) startRerun(ctx context.Context, queue string, s *rerunSource, opt api.RerunOptions, rerun model.JobRerun) (broker.Job, error) {
 	if s.unreadInput != nil && opt.Input == nil {
 		return broker.Job{}, s.unreadInput
 	}

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Resubmit returns dead letters to their queue, each at most once, and gives a result for each that it tried.
@@ -21,7 +22,7 @@ func (a *Admin) Resubmit(ctx context.Context, req api.ResubmitRequest) ([]api.Re
 		return nil, err
 	}
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
-	err := a.broker.ResubmitEach(ctx, req.Path, req.SequenceNumbers, func(seq int64, r broker.Receipt, err error) {
+	err := a.broker.ResubmitEach(ctx, req.Path, req.SequenceNumbers, func(seq int64, r model.Receipt, err error) {
 		req.Progress.Add(1)
 		results = append(results, api.NewResubmitted(seq, r, err))
 	})
@@ -50,8 +51,8 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 		return api.ResubmitJob{}, broker.ErrInvalid.With("the filter cannot be stored: %v", err)
 	}
 	job.Letters, job.Choice = 0, string(choice)
-	err = a.broker.WalkDead(ctx, path, broker.DeadLetterWalk{Last: job.Last, Wanted: wanted}, func(m *broker.Message) bool {
-		if m.Dead == nil || m.Dead.Reason != broker.ReasonEdited {
+	err = a.broker.WalkDead(ctx, path, model.DeadLetterWalk{Last: job.Last, Wanted: wanted}, func(m *broker.Message) bool {
+		if m.Dead == nil || m.Dead.Reason != model.ReasonEdited {
 			job.Letters++
 		}
 		return true
@@ -79,7 +80,7 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 		return api.ResubmitSummary{}, err
 	}
 	stored := job.Stored
-	err = a.broker.ResubmitMany(ctx, &stored, broker.ResubmitOptions{Wanted: wanted, Rate: opt.Rate}, func(seq int64, r broker.Receipt, err error) {
+	err = a.broker.ResubmitMany(ctx, &stored, model.ResubmitOptions{Wanted: wanted, Rate: opt.Rate}, func(seq int64, r model.Receipt, err error) {
 		if opt.Each != nil {
 			opt.Each(api.NewResubmitted(seq, r, err))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/numbering"
 	"parley/internal/model/origin"
 	"parley/internal/workflow/journal"
@@ -43,7 +44,7 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
 	for _, seq := range req.SequenceNumbers {
 		receipt, err := a.moveDeadLetter(ctx, path, created, seq, req.To)
-		if err != nil && (ctx.Err() != nil || broker.Unanswered(err) || errors.Is(err, broker.ErrQueueInUse)) {
+		if err != nil && (ctx.Err() != nil || model.Unanswered(err) || errors.Is(err, broker.ErrQueueInUse)) {
 			return results, err
 		}
 		req.Progress.Add(1)
@@ -54,7 +55,7 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 
 // checkKeepsAll rejects a target from which a message can vanish after its send has succeeded, since its dead letter is deleted by then.
 func (a *Admin) checkKeepsAll(ctx context.Context, target string) error {
-	for hop, queue := 0, target; hop <= broker.MaxHops && queue != ""; hop++ {
+	for hop, queue := 0, target; hop <= model.MaxHops && queue != ""; hop++ {
 		q, err := a.broker.QueueSettings(ctx, queue)
 		switch {
 		case err != nil && hop > 0 && errors.Is(err, broker.ErrUnknownEntity): // the send is rejected, or becomes a dead letter
@@ -89,28 +90,28 @@ func (a *Admin) checkTopicTakesAll(ctx context.Context, target string, topic *br
 	return broker.ErrInvalid.With("%q forwards to the topic %q, which would drop the dead letters that no subscription takes: resubmit to another queue", target, topic.Name)
 }
 
-func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, seq int64, to string) (broker.Receipt, error) {
+func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, seq int64, to string) (model.Receipt, error) {
 	found, err := a.client.Message(ctx, path, seq)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	letter := found.Stored
 	m, owner, err := a.copyToMove(ctx, path, to, letter)
-	if err = cmp.Or(broker.CheckMessageID(ctx, path, seq, letter.MessageID), err); err != nil {
-		return broker.Receipt{}, err
+	if err = cmp.Or(model.CheckMessageID(ctx, path, seq, letter.MessageID), err); err != nil {
+		return model.Receipt{}, err
 	}
 	key := fmt.Sprintf("resubmit/%s\n%d\n%d\n%s\n%s", path, queueCreated, seq, letter.MessageID, letter.StoredUID)
-	opt := broker.SendOptions{IdempotencyKey: key, IdempotencyWindow: broker.MaxIdempotencyWindow, AnyContent: true, JobOwner: owner}
+	opt := broker.SendOptions{IdempotencyKey: key, IdempotencyWindow: model.MaxIdempotencyWindow, AnyContent: true, JobOwner: owner}
 	sent, err := a.broker.SendWith(origin.With(ctx, origin.Of(letter)), to, opt, m)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	receipt := sent.Receipts[0]
 	if receipt.Duplicate {
-		return broker.Receipt{}, broker.ErrInUse.With("dead letter %d of %s stays where it is, since %q takes its id %q for a duplicate; export it, and send it with another id",
+		return model.Receipt{}, broker.ErrInUse.With("dead letter %d of %s stays where it is, since %q takes its id %q for a duplicate; export it, and send it with another id",
 			seq, path, to, letter.MessageID)
 	}
-	_, err = a.DeleteMessage(broker.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq)
+	_, err = a.DeleteMessage(model.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq)
 	switch {
 	case errors.Is(err, broker.ErrUnknownMessage) && sent.Replayed: // the same move, in another process
 		return receipt, nil
@@ -131,9 +132,9 @@ func (a *Admin) copyToMove(ctx context.Context, path, to string, letter *broker.
 		return m, "", broker.ErrInvalid.With("dead letter %d of %s cannot move to another queue, since %s", letter.SequenceNumber, path, why)
 	}
 	switch dead := letter.Dead; {
-	case dead == nil || dead.Raw != nil || letter.Properties[broker.PropertyCorruptBody] != "":
+	case dead == nil || dead.Raw != nil || letter.Properties[model.PropertyCorruptBody] != "":
 		return stays("it is damaged; send what it should say as a new message")
-	case dead.Reason == broker.ReasonEdited:
+	case dead.Reason == model.ReasonEdited:
 		return stays("an edited message has replaced it")
 	case letter.Conversation != "":
 		return stays("it belongs to a dialog; resubmit it to its own queue")

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	canary "parley/internal/plugin/rollout"
 	"parley/internal/text/english"
 )
@@ -22,7 +23,7 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	d, err := a.changeDeployment(ctx, was, func(d broker.Deployment) (broker.Deployment, error) {
+	d, err := a.changeDeployment(ctx, was, func(d model.Deployment) (model.Deployment, error) {
 		next, err := rollBackFrom(&was, req.To)(d)
 		if req.Abort && d.Canary.Digest != "" {
 			next.Unpromoted = d.Canary.Digest
@@ -53,8 +54,8 @@ func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, pro
 
 // rollBackFrom returns the change for a rollback that was decided on seen. If that ends a trial, and somebody else ends it first, the running
 // version stays.
-func rollBackFrom(seen *broker.Deployment, to string) func(broker.Deployment) (broker.Deployment, error) {
-	return func(d broker.Deployment) (broker.Deployment, error) {
+func rollBackFrom(seen *model.Deployment, to string) func(model.Deployment) (model.Deployment, error) {
+	return func(d model.Deployment) (model.Deployment, error) {
 		if to == "" && seen.OnTrial() != "" && d.OnTrial() == "" {
 			return d, nil
 		}
@@ -63,14 +64,14 @@ func rollBackFrom(seen *broker.Deployment, to string) func(broker.Deployment) (b
 }
 
 // abortedCanaryText explains why a rollback changed nothing.
-func abortedCanaryText(d *broker.Deployment) string {
+func abortedCanaryText(d *model.Deployment) string {
 	digest, why := d.Unpromoted, "by its --promote"
 	if d.GivenUp != nil {
 		digest, why = d.GivenUp.Digest, "after "+cmp.Or(d.GivenUp.Reason, "it failed "+api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed))
 	}
-	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", broker.ShortDigest(digest), why, broker.ShortDigest(d.Digest))
+	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", model.ShortDigest(digest), why, model.ShortDigest(d.Digest))
 	if v, _ := d.Version(d.Digest); v.Before != "" {
-		text += "; to go further back, run " + english.Command("plugin rollback %s --to %s", d.Plugin, broker.ShortDigest(v.Before))
+		text += "; to go further back, run " + english.Command("plugin rollback %s --to %s", d.Plugin, model.ShortDigest(v.Before))
 	}
 	return text
 }
@@ -95,7 +96,7 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 			reasons = append(reasons, "host "+hosts[i].name+": "+hosts[i].Refusal)
 		}
 		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; %s ends its trial",
-			broker.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), english.Command("plugin rollback %s", was.Plugin))}
+			model.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), english.Command("plugin rollback %s", was.Plugin))}
 	}
 	if err := a.checkCanary(ctx, &was); err != nil {
 		return api.Rollout{}, err
@@ -108,7 +109,7 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 }
 
 // checkCanary rejects the promotion of a canary whose counts speak against it.
-func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
+func (a *Admin) checkCanary(ctx context.Context, d *model.Deployment) error {
 	if d.Canary.Digest == "" {
 		return nil
 	}
@@ -119,15 +120,15 @@ func (a *Admin) checkCanary(ctx context.Context, d *broker.Deployment) error {
 	failures := fmt.Sprintf("it failed %s, versus %s on the stable version",
 		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed))
 	return conflict{fmt.Errorf("canary %s is not promoted, since %s; %s ends its trial, "+
-		"and parley plugin deploy without --canary ships it regardless", broker.ShortDigest(d.Canary.Digest),
+		"and parley plugin deploy without --canary ships it regardless", model.ShortDigest(d.Canary.Digest),
 		cmp.Or(canary.Objection(&counts), failures), english.Command("plugin rollback %s", d.Plugin))}
 }
 
 // promoteFrom returns the change that promotes the version on trial in seen, and no other that has replaced it since.
-func promoteFrom(seen *broker.Deployment) func(broker.Deployment) (broker.Deployment, error) {
-	return func(d broker.Deployment) (broker.Deployment, error) {
+func promoteFrom(seen *model.Deployment) func(model.Deployment) (model.Deployment, error) {
+	return func(d model.Deployment) (model.Deployment, error) {
 		if now := d.OnTrial(); now != "" && now != seen.OnTrial() {
-			return d, broker.ErrDeployedMeanwhile.With("version %s of plugin %s was put on trial meanwhile", broker.ShortDigest(now), d.Plugin).
+			return d, broker.ErrDeployedMeanwhile.With("version %s of plugin %s was put on trial meanwhile", model.ShortDigest(now), d.Plugin).
 				WithHint("; check it with parley plugin trial")
 		}
 		return d.Promote()
@@ -135,7 +136,7 @@ func promoteFrom(seen *broker.Deployment) func(broker.Deployment) (broker.Deploy
 }
 
 // deploymentAsSeen returns the deployment of a plugin, unless it differs from what the caller saw.
-func (a *Admin) deploymentAsSeen(ctx context.Context, plugin string, seen *api.PluginState) (broker.Deployment, error) {
+func (a *Admin) deploymentAsSeen(ctx context.Context, plugin string, seen *api.PluginState) (model.Deployment, error) {
 	d, err := a.deployment(ctx, plugin)
 	if err == nil && seen != nil && *seen != (api.PluginState{SHA256: d.Digest, Trial: d.OnTrial()}) {
 		err = broker.ErrDeployedMeanwhile.With("the versions of plugin %s have changed since you looked; check them and decide again", plugin)

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // RolloutStatus says, without waiting, how far the hosts are with a version that is deployed or on trial. It is for a caller that has lost the
@@ -21,7 +21,7 @@ func (a *Admin) RolloutStatus(ctx context.Context, plugin, digest string) (resul
 	if d.Digest == digest {
 		result, err = a.awaitDeployed(ctx, api.Deployed{Plugin: plugin, SHA256: digest, Status: api.RolloutDeployed}, 0, keep)
 	} else {
-		trial := rollout{Admin: a, req: api.DeployRequest{Plugin: plugin}, progress: keep, version: broker.DeployedVersion{Digest: digest}}
+		trial := rollout{Admin: a, req: api.DeployRequest{Plugin: plugin}, progress: keep, version: model.DeployedVersion{Digest: digest}}
 		result, err = trial.awaitTrial(ctx, d.TrialDeadline)
 	}
 	return result, progress, err

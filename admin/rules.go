@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 	"parley/internal/text/near"
 )
@@ -48,7 +49,7 @@ func (a *Admin) TestRules(ctx context.Context, subscription string, m api.Outgoi
 	if err := mayRead(ctx, subscription); err != nil {
 		return nil, err
 	}
-	if err := broker.CheckOutgoing(&m, broker.GreatestMessageSize); err != nil {
+	if err := model.CheckOutgoing(&m, model.GreatestMessageSize); err != nil {
 		return nil, err
 	}
 	q, err := a.subscription(ctx, subscription)
@@ -61,7 +62,7 @@ func (a *Admin) TestRules(ctx context.Context, subscription string, m api.Outgoi
 		return nil, err
 	}
 	sent := filter.Sent(&m, topic.At)
-	if topic.Topic != nil && topic.Topic.FilterDialect == broker.DialectAzure {
+	if topic.Topic != nil && topic.Topic.FilterDialect == model.DialectAzure {
 		sent.UseAzureDialect(1) // an unsent message has no sequence number
 	}
 	verdicts := make([]api.RuleVerdict, len(q.Subscription.Rules))

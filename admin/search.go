@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -124,7 +125,7 @@ func (s *search) add(path, queue string, m *broker.Message) {
 	}
 	s.Matched++
 	s.ByPath[path]++
-	if m.Dead.Reason == broker.ReasonEdited {
+	if m.Dead.Reason == model.ReasonEdited {
 		s.Edited++
 	}
 	if !s.causes.add(queue, m, maxCauses) {

@@ -8,15 +8,16 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
-func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, store storeFunc) (result api.Rollout, err error) {
+func (d *rollout) startTrial(ctx context.Context, current model.Deployment, store storeFunc) (result api.Rollout, err error) {
 	plugin, digest := d.req.Plugin, d.version.Digest
 	if current.Digest == digest || current.Revision == 0 && d.hosts.allRun(digest) {
 		if d.req.SkipTrialIfStable {
 			return d.awaitStable(ctx, digest)
 		}
-		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", broker.ShortDigest(digest), plugin)
+		return result, broker.ErrNoTrial.With("version %s of plugin %s runs already: there is nothing to try", model.ShortDigest(digest), plugin)
 	}
 	if current.Digest == "" && d.hosts.awaitFirstDeploy() {
 		return result, errNothingToCompare(plugin)
@@ -25,7 +26,7 @@ func (d *rollout) startTrial(ctx context.Context, current broker.Deployment, sto
 	if err != nil {
 		return result, err
 	}
-	err = store(ctx, current, func(current broker.Deployment) broker.Deployment {
+	err = store(ctx, current, func(current model.Deployment) model.Deployment {
 		switch {
 		case d.req.KeepTimedTrial && hasOtherTimedTrial(&current, digest): // awaitTrial reports it
 			return current
@@ -56,7 +57,7 @@ func (d *rollout) trialDeadline(ctx context.Context, delay time.Duration) (time.
 func (d *rollout) restartTimeout(ctx context.Context, first time.Time) error {
 	deadline, err := d.trialDeadline(ctx, 0)
 	for err == nil && !deadline.IsZero() {
-		var was broker.Deployment
+		var was model.Deployment
 		if was, err = d.broker.Deployment(ctx, d.req.Plugin); err != nil || was.OnTrial() != d.version.Digest || !was.TrialDeadline.Equal(first) {
 			break
 		}
@@ -86,7 +87,7 @@ func (d *rollout) awaitTrial(ctx context.Context, deadline time.Time) (result ap
 	}
 	hosts, incomplete, err := d.awaitHosts(ctx, hostWait{plugin: plugin, timeout: d.req.Wait, progress: afterPoll, check: func(h *pluginHost) (bool, string) {
 		if h.Refused == digest {
-			return true, fmt.Sprintf("host %s cannot try version %s, and keeps %s: %s", h.name, broker.ShortDigest(digest), broker.ShortDigest(h.Digest), h.Refusal)
+			return true, fmt.Sprintf("host %s cannot try version %s, and keeps %s: %s", h.name, model.ShortDigest(digest), model.ShortDigest(h.Digest), h.Refusal)
 		}
 		return isOver || h.OnTrial == digest, ""
 	}})
@@ -98,7 +99,7 @@ func (d *rollout) awaitTrial(ctx context.Context, deadline time.Time) (result ap
 	}
 	trial, err := d.PluginTrial(ctx, plugin)
 	if errors.Is(err, broker.ErrNoTrial) || err == nil && trial.SHA256 != digest {
-		return result, broker.ErrDeployedMeanwhile.With("another command ended or replaced the trial of version %s of plugin %s", broker.ShortDigest(digest), plugin)
+		return result, broker.ErrDeployedMeanwhile.With("another command ended or replaced the trial of version %s of plugin %s", model.ShortDigest(digest), plugin)
 	}
 	if trial.Status == api.TrialAborted && incomplete == "" {
 		incomplete = trial.Text()

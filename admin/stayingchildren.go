@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
@@ -23,7 +24,7 @@ const (
 // childCount counts the started children on a withdrawn version, with the check that hosts make when they deliver one.
 type childCount struct {
 	admin     *Admin
-	withdrawn *broker.HeldVersion
+	withdrawn *model.HeldVersion
 	deployed  string // its digest
 
 	plugin *guest.Plugin // nil until a child is found, since most rollbacks have none
@@ -33,7 +34,7 @@ type childCount struct {
 }
 
 // stayingChildWarnings says how many children a rollback leaves on withdrawn versions.
-func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, wait time.Duration) (warnings []string) {
+func (a *Admin) stayingChildWarnings(ctx context.Context, d *model.Deployment, wait time.Duration) (warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, max(wait, minChildCountTime))
 	defer cancel()
 	held, _ := a.broker.HeldVersions(ctx) // the rollback has succeeded, and must not report the opposite
@@ -49,11 +50,11 @@ func (a *Admin) stayingChildWarnings(ctx context.Context, d *broker.Deployment, 
 		}
 		if count.staying > 0 {
 			warnings = append(warnings, fmt.Sprintf("%d of %s will stay with their parents on version %s, because version %s would not continue those parents, or start each of their children with the same type and input",
-				count.staying, english.Plural(count.started, "started child job"), broker.ShortDigest(v.Digest), broker.ShortDigest(d.Digest)))
+				count.staying, english.Plural(count.started, "started child job"), model.ShortDigest(v.Digest), model.ShortDigest(d.Digest)))
 		}
 		if err != nil {
 			warnings = append(warnings, fmt.Sprintf("not all jobs of version %s were checked for children that stay on it (%s); run %s",
-				broker.ShortDigest(v.Digest), sharedText(err), english.Command("job upgrade %s --dry-run", v.Queue)))
+				model.ShortDigest(v.Digest), sharedText(err), english.Command("job upgrade %s --dry-run", v.Queue)))
 		}
 	}
 	return warnings
@@ -64,7 +65,7 @@ func (c *childCount) search(ctx context.Context) error {
 	seen, searched := map[string]bool{}, 0
 	for _, status := range []broker.JobStatus{broker.JobWaiting, broker.JobRunning, ""} {
 		for cursor := ""; int64(len(seen)) < c.withdrawn.Jobs; {
-			page, err := c.admin.broker.ListJobs(ctx, c.withdrawn.Queue, status, cursor, broker.MaxJobPage)
+			page, err := c.admin.broker.ListJobs(ctx, c.withdrawn.Queue, status, cursor, model.MaxJobPage)
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 // secretPrefix lets people and secret scanners recognize a token.
@@ -32,7 +33,7 @@ func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (ap
 		return api.CreatedToken{}, err
 	}
 	secret := newSecret()
-	stored := broker.AccessToken{Name: req.Name, SHA256: hashSecret(secret), Role: string(req.Role), Scopes: req.Scopes, Plugins: req.Plugins}
+	stored := model.AccessToken{Name: req.Name, SHA256: hashSecret(secret), Role: string(req.Role), Scopes: req.Scopes, Plugins: req.Plugins}
 	t, err := a.broker.CreateAccessToken(ctx, stored, req.TTL)
 	if err != nil {
 		return api.CreatedToken{}, err
@@ -59,7 +60,7 @@ func (a *Admin) RotateToken(ctx context.Context, req api.RotateTokenRequest) (ap
 
 func newSecret() string { return secretPrefix + strings.ToLower(rand.Text()) }
 
-func tokenWithUses(t *broker.AccessToken, now time.Time, uses map[string]time.Time) api.Token {
+func tokenWithUses(t *model.AccessToken, now time.Time, uses map[string]time.Time) api.Token {
 	token := api.NewToken(t, now)
 	last, lastOfOld := uses[t.SHA256], time.Time{}
 	for _, earlier := range t.Earlier {
@@ -98,7 +99,7 @@ func checkTokenRequest(req *api.CreateTokenRequest) error {
 		return broker.ErrInvalid.With("only the role deploy can be limited to plugins, not the role %s", req.Role).WithHint(": use --role deploy, or --entity")
 	}
 	for _, plugin := range req.Plugins {
-		if err := broker.CheckTypeName("plugin", plugin); err != nil {
+		if err := model.CheckTypeName("plugin", plugin); err != nil {
 			return err
 		}
 	}
@@ -106,7 +107,7 @@ func checkTokenRequest(req *api.CreateTokenRequest) error {
 		if path := broker.ParsePath(scope); path.Sub != broker.SubNone {
 			return broker.ErrName.With("the entity %q is a dead-letter queue: name %q, which includes it", scope, path.Entity)
 		}
-		if broker.CheckEntityName(strings.ReplaceAll(scope, "*", "x")) != nil {
+		if model.CheckEntityName(strings.ReplaceAll(scope, "*", "x")) != nil {
 			return broker.ErrName.With("the entity %.300q cannot match a queue, topic or subscription: use a name, with * as the only wildcard", scope)
 		}
 	}
@@ -118,7 +119,7 @@ func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return nil, err
 	}
-	set, err := a.broker.AccessTokens(ctx, broker.AccessTokenSet{})
+	set, err := a.broker.AccessTokens(ctx, model.AccessTokenSet{})
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +128,8 @@ func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
 		return nil, err
 	}
 	sessions, err := a.broker.Logins().All(ctx)
-	set.Tokens = append(set.Tokens, slices.DeleteFunc(sessions, func(s broker.AccessToken) bool { return s.OfToken != "" })...)
-	slices.SortStableFunc(set.Tokens, func(a, b broker.AccessToken) int { return strings.Compare(a.Name, b.Name) })
+	set.Tokens = append(set.Tokens, slices.DeleteFunc(sessions, func(s model.AccessToken) bool { return s.OfToken != "" })...)
+	slices.SortStableFunc(set.Tokens, func(a, b model.AccessToken) int { return strings.Compare(a.Name, b.Name) })
 	tokens := make([]api.Token, len(set.Tokens))
 	for i := range set.Tokens {
 		tokens[i] = tokenWithUses(&set.Tokens[i], set.Now, uses)

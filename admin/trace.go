@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -95,7 +96,7 @@ type messageKey struct{ queue, id string }
 
 // gather finds the steps that belong to the id, transitively, and then their messages.
 func (t *trace) gather(ctx context.Context, req *api.TraceRequest) error {
-	since := time.Now().Add(-broker.KeptFor)
+	since := time.Now().Add(-model.KeptFor)
 	for found := -1; found < len(t.steps); {
 		found, t.steps = len(t.steps), t.steps[:0]
 		err := t.broker.Steps(ctx, since, func(s *broker.Step) bool {
@@ -175,7 +176,7 @@ func (t *trace) isOfKnownMessage(s *broker.Step) bool {
 
 // isRelated reports whether s is in the trace of the id, or has sent a message that belongs to it.
 func (t *trace) isRelated(s *broker.Step) bool {
-	if s.TraceID == t.id || s.Kind == broker.StepSend && t.senderSpans[s.SpanID] {
+	if s.TraceID == t.id || s.Kind == model.StepSend && t.senderSpans[s.SpanID] {
 		return true
 	}
 	return slices.ContainsFunc(s.Sent, func(sent broker.SentStep) bool { return t.senderSpans[sent.SpanID] })
@@ -184,10 +185,10 @@ func (t *trace) isRelated(s *broker.Step) bool {
 func (t *trace) add(s *broker.Step) {
 	s.Sent = slices.DeleteFunc(s.Sent, func(sent broker.SentStep) bool { return !looksLikeHandle(sent.To) && !t.sees(sent.To) })
 	t.steps = append(t.steps, *s)
-	if s.Sender != "" && s.Kind != broker.StepSend {
+	if s.Sender != "" && s.Kind != model.StepSend {
 		t.senderSpans[s.Sender] = true
 	}
-	if s.Kind == broker.StepSend {
+	if s.Kind == model.StepSend {
 		t.sendSpans[s.SpanID] = true
 	} else if s.MessageID != "" {
 		t.messages[messageKey{s.Queue, s.MessageID}] = true
@@ -333,7 +334,7 @@ func (t *trace) searchFrom(ctx context.Context, queue string, dead bool, from in
 		return found < maxFoundInQueue
 	}
 	if dead {
-		err = t.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: from}, visit)
+		err = t.broker.WalkDead(ctx, queue, model.DeadLetterWalk{From: from}, visit)
 		return next, err
 	}
 	for before := -tracePage; err == nil && next == 0 && found < maxFoundInQueue && seen == before+tracePage; {

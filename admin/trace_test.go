@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,7 +22,7 @@ func TestATraceEndsWithItsWorkflowAlthoughTheLastStepsWereNotSampled(t *testing.
 	job, err := a.Client().StartJob(ctx, "q", api.Outgoing{MessageID: "order"})
 	must(t, err)
 	must(t, a.broker.KeepSteps(ctx, []broker.Step{{
-		Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "order", JobUID: job.UID, Outcome: outcomeCommitted, WorkflowStep: `step "charge"`,
+		Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "order", JobUID: job.UID, Outcome: outcomeCommitted, WorkflowStep: `step "charge"`,
 	}}))
 	must(t, a.Client().Consume(ctx, api.ReceiveRequest{Path: "q", Max: 1}, api.Settlement{Action: api.ActionComplete}, func([]api.Message) error { return nil }))
 	job, err = a.Client().Job(ctx, job.JobRef)

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -55,7 +56,7 @@ func (t *trace) runsOf(key messageKey) (runs []*run) {
 		return r
 	}
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+		if s := &t.steps[i]; s.Kind == model.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
 			r := find(s.Number, cmp.Or(s.Resubmitted, s.Number), s.JobUID)
 			r.attempts = append(r.attempts, s)
 		}
@@ -137,7 +138,7 @@ func isAttemptAt(job *api.Job, s *broker.Step) bool {
 
 func endingOf(last *broker.Step) (outcome, text string) {
 	switch {
-	case last.Reason == broker.ReasonWorkflowFailed:
+	case last.Reason == model.ReasonWorkflowFailed:
 		return string(broker.JobFailed), ""
 	case last.Outcome == outcomeCommitted, last.Outcome == string(broker.JobCancelled):
 		return last.Outcome, ""

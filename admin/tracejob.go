@@ -8,12 +8,13 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
 // jobRows returns a row for each job that has the id. A job's record outlasts its message, and its history outlasts that.
 func (t *trace) jobRows(ctx context.Context) (rows []api.TraceStep, err error) {
-	if broker.CheckID("job id", t.id, broker.MaxIDChars) != nil {
+	if model.CheckID("job id", t.id, model.MaxIDChars) != nil {
 		return nil, nil
 	}
 	defs, err := t.broker.Defined(ctx)

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 	"parley/internal/text/english"
 )
@@ -18,12 +19,12 @@ func (t *trace) rows() []api.TraceStep {
 	tree := traceTree{trace: t, done: map[messageKey]bool{}}
 	slices.SortStableFunc(t.steps, func(a, b broker.Step) int { return a.At.Compare(b.At) })
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepSend {
+		if s := &t.steps[i]; s.Kind == model.StepSend {
 			tree.send(0, s)
 		}
 	}
 	for i := range t.steps { // what nobody is known to have sent
-		if s := &t.steps[i]; s.Kind != broker.StepSend && !t.sendSpans[s.Sender] {
+		if s := &t.steps[i]; s.Kind != model.StepSend && !t.sendSpans[s.Sender] {
 			tree.messageOf(0, s)
 		}
 	}
@@ -43,7 +44,7 @@ type traceTree struct {
 // send shows a send from outside of a handler, and its messages below.
 func (t *traceTree) send(depth int, s *broker.Step) {
 	t.all = append(t.all, api.TraceStep{
-		Depth: depth, Step: broker.StepSend, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Outcome: s.Outcome, Text: s.Text,
+		Depth: depth, Step: model.StepSend, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Outcome: s.Outcome, Text: s.Text,
 		TraceID: s.TraceID, Duration: s.Took, Summary: "sent to " + cmp.Or(s.Service, s.Queue), ConversationHandle: s.Conversation,
 	})
 	t.sentBy(depth+1, s.SpanID)
@@ -55,7 +56,7 @@ func (t *traceTree) send(depth int, s *broker.Step) {
 // sentBy shows the messages that a span sent.
 func (t *traceTree) sentBy(depth int, span string) {
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind != broker.StepSend && s.Sender == span {
+		if s := &t.steps[i]; s.Kind != model.StepSend && s.Sender == span {
 			t.messageOf(depth, s)
 		}
 	}
@@ -68,7 +69,7 @@ func (t *traceTree) sentBy(depth int, span string) {
 
 // messageOf shows the message of an attempt, or one that a topic has dropped.
 func (t *traceTree) messageOf(depth int, s *broker.Step) {
-	if s.Kind != broker.StepUnrouted {
+	if s.Kind != model.StepUnrouted {
 		t.message(depth, messageKey{s.Queue, s.MessageID})
 		return
 	}
@@ -141,7 +142,7 @@ func (t *traceTree) run(depth int, key messageKey, r *run) {
 	if m == nil {
 		return
 	}
-	t.addRoute(depth+1, key, &shown, route{m.Properties[broker.PropertyHops], m.Resubmitted})
+	t.addRoute(depth+1, key, &shown, route{m.Properties[model.PropertyHops], m.Resubmitted})
 	if len(r.attempts) == 0 {
 		t.history(depth+1, key, m)
 	}
@@ -153,7 +154,7 @@ func (t *trace) senderTrace(key messageKey) string {
 		return api.TraceID(&stored[0])
 	}
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+		if s := &t.steps[i]; s.Kind == model.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
 			return s.Origin
 		}
 	}
@@ -163,7 +164,7 @@ func (t *trace) senderTrace(key messageKey) string {
 // conversationOf returns the handle on which a message came, or "".
 func (t *trace) conversationOf(key messageKey) string {
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+		if s := &t.steps[i]; s.Kind == model.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
 			return s.Conversation
 		}
 	}
@@ -184,7 +185,7 @@ func (t *trace) typeOf(key messageKey) (messageType string, errorCode int) {
 		errorCode, _, _ = sbxml.Parse(m.Body) // 0 if the search has left out its body
 	}
 	for i := range t.steps {
-		if s := &t.steps[i]; s.Kind == broker.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
+		if s := &t.steps[i]; s.Kind == model.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {
 			messageType, errorCode = cmp.Or(messageType, s.MessageType), cmp.Or(errorCode, s.ErrorCode)
 		}
 	}
@@ -221,7 +222,7 @@ func (t *traceTree) attempts(depth int, key messageKey, steps []*broker.Step, sh
 			text += ": " + s.Text
 		}
 		t.all = append(t.all, api.TraceStep{
-			Depth: depth, Step: broker.StepAttempt, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Delivery: s.Attempt,
+			Depth: depth, Step: model.StepAttempt, Time: api.Time(s.At), Queue: s.Queue, ID: s.MessageID, Number: s.Number, Delivery: s.Attempt,
 			Outcome: s.Outcome, Text: text, Plugin: s.Plugin, Duration: s.Took, TraceID: cmp.Or(s.TraceID, s.Origin), Summary: attemptSummary(s, previous),
 			MessageType: unlessDefault(s.MessageType), ErrorCode: s.ErrorCode, Wait: s.Waited.Seconds(),
 			LoadWait: api.LoadWait{Loading: s.Loading.Seconds(), SinceLoad: s.SinceLoad.Seconds()},
@@ -229,7 +230,7 @@ func (t *traceTree) attempts(depth int, key messageKey, steps []*broker.Step, sh
 		previous = s
 		for _, sent := range s.Sent {
 			row := api.TraceStep{
-				Depth: depth + 1, Step: cmp.Or(sent.Kind, broker.StepSend), Time: api.Time(s.At), Queue: sent.To, TraceID: s.TraceID, Summary: effectSummary(sent),
+				Depth: depth + 1, Step: cmp.Or(sent.Kind, model.StepSend), Time: api.Time(s.At), Queue: sent.To, TraceID: s.TraceID, Summary: effectSummary(sent),
 				MessageType: unlessDefault(sent.MessageType), ErrorCode: sent.ErrorCode,
 			}
 			if looksLikeHandle(sent.To) {
@@ -249,7 +250,7 @@ func (t *traceTree) history(depth int, key messageKey, m *broker.Message) {
 	}
 	for i, a := range all {
 		t.all = append(t.all, api.TraceStep{
-			Depth: depth, Step: broker.StepAttempt, Time: api.Time(a.At), ID: m.MessageID, Number: m.SequenceNumber, Delivery: m.DeliveryCount - len(all) + i + 1,
+			Depth: depth, Step: model.StepAttempt, Time: api.Time(a.At), ID: m.MessageID, Number: m.SequenceNumber, Delivery: m.DeliveryCount - len(all) + i + 1,
 			Text: strings.TrimSuffix(a.Outcome+": "+a.Text, ": "), TraceID: cmp.Or(a.TraceID, t.senderTrace(key)), Summary: "attempt on " + a.Host,
 		})
 	}

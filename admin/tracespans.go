@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -63,13 +64,13 @@ func (t *trace) addUnlessKnown(a *api.RecentAttempt) {
 		a.MessageID, a.SequenceNumber = t.id, 0
 	}
 	isSame := func(s broker.Step) bool {
-		return s.Kind == broker.StepAttempt && s.Queue == a.Queue && s.MessageID == a.MessageID && s.Attempt == a.Attempt && (isBatched || s.Number == a.SequenceNumber)
+		return s.Kind == model.StepAttempt && s.Queue == a.Queue && s.MessageID == a.MessageID && s.Attempt == a.Attempt && (isBatched || s.Number == a.SequenceNumber)
 	}
 	if slices.ContainsFunc(t.steps, isSame) {
 		return
 	}
 	step := broker.Step{
-		Kind: broker.StepAttempt, At: a.Time.Time(), Queue: a.Queue, MessageID: a.MessageID, Number: a.SequenceNumber, Attempt: a.Attempt, Outcome: outcomeCommitted,
+		Kind: model.StepAttempt, At: a.Time.Time(), Queue: a.Queue, MessageID: a.MessageID, Number: a.SequenceNumber, Attempt: a.Attempt, Outcome: outcomeCommitted,
 		Reason: a.Reason, Text: a.Text, Plugin: a.Plugin, Took: fromSeconds(a.Duration), TraceID: a.TraceID, WorkflowStep: a.WorkflowStep,
 		MessageType: a.MessageType, Waited: fromSeconds(a.Wait), Loading: fromSeconds(a.Loading), SinceLoad: fromSeconds(a.SinceLoad),
 	}
@@ -87,7 +88,7 @@ func (a *Admin) withSpans(ctx context.Context, rows []api.TraceStep) (all []api.
 	found, queue := map[message][]api.RecentAttempt{}, ""
 	for _, row := range rows {
 		queue = cmp.Or(row.Queue, queue) // as in addFailures
-		if all = append(all, row); row.Step != broker.StepAttempt {
+		if all = append(all, row); row.Step != model.StepAttempt {
 			continue
 		}
 		m := message{queue, activity.StepKey(row.ID, row.Number)}

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // This file has the words of a trace's rows.
@@ -61,11 +62,11 @@ func effectSummary(sent broker.SentStep) string {
 		to = "the dialog with " + sent.Service
 	}
 	switch {
-	case sent.Kind == broker.StepTimer:
+	case sent.Kind == model.StepTimer:
 		return "set the timer of " + to
-	case sent.Kind == broker.StepEnd && sent.ErrorCode != 0:
+	case sent.Kind == model.StepEnd && sent.ErrorCode != 0:
 		return "sent " + name + ", which ends " + to
-	case sent.Kind == broker.StepEnd:
+	case sent.Kind == model.StepEnd:
 		return "ended " + to
 	}
 	return strings.TrimSpace("sent "+name) + " to " + to

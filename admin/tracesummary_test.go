@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestRowsNameTypesStepsAndErrorCodes(t *testing.T) {
@@ -13,12 +14,12 @@ func TestRowsNameTypesStepsAndErrorCodes(t *testing.T) {
 	var steps []broker.Step
 	attempt := func(queue, id string, number int, outcome, step string) *broker.Step {
 		steps = append(steps, broker.Step{
-			Kind: broker.StepAttempt, At: time.Unix(int64(len(steps)), 0), Queue: queue, MessageID: id, Attempt: number, Outcome: outcome, WorkflowStep: step,
+			Kind: model.StepAttempt, At: time.Unix(int64(len(steps)), 0), Queue: queue, MessageID: id, Attempt: number, Outcome: outcome, WorkflowStep: step,
 		})
 		return &steps[len(steps)-1]
 	}
 	attempt("shop", "o-1", 1, "committed", "workflow").Sent = []broker.SentStep{
-		{To: handle, Service: "Warehouse", SpanID: "a", MessageType: "reserve"}, {Kind: broker.StepEnd, To: handle, Service: "Warehouse", SpanID: "b", ErrorCode: 127},
+		{To: handle, Service: "Warehouse", SpanID: "a", MessageType: "reserve"}, {Kind: model.StepEnd, To: handle, Service: "Warehouse", SpanID: "b", ErrorCode: 127},
 	}
 	steps[0].MessageType = "checkout"
 	s := attempt("stock", handle+"/1", 1, "committed", "")

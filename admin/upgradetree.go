@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -200,7 +201,7 @@ func (u *treeUpgrade) check(ctx context.Context, job *broker.Job, history *journ
 func (a *Admin) moveTarget(queue string, plugin *guest.Plugin) *workflow.Target {
 	return &workflow.Target{
 		Store: a.broker, Queue: queue, Digest: plugin.Digest(), Parents: new(workflow.ParentCache),
-		Run: func(ctx context.Context, unit *broker.Unit, call *workflow.Call) broker.Settlement {
+		Run: func(ctx context.Context, unit *model.Unit, call *workflow.Call) model.Settlement {
 			return plugin.Run(ctx, &host.Invocation{Namespace: a.broker.Namespace(), Queue: queue, Unit: unit, Attempt: 1, Now: time.Now, Workflow: call}).Settlement
 		},
 	}

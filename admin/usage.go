@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const maxUsagePage = 1000
@@ -36,7 +37,7 @@ func (a *Admin) PluginUsage(ctx context.Context, req api.UsageRequest) (api.Usag
 		if day < req.After[:min(len(req.After), len(day))] {
 			continue
 		}
-		var found []broker.PluginUsage
+		var found []model.PluginUsage
 		found, err = a.broker.Activity().Usage(ctx, on, req.Plugin, func(names []string) []string {
 			names = slices.DeleteFunc(names, func(name string) bool { return day+name <= req.After || !inScope(name) })
 			return names[:min(len(names), limit+1-len(page.Days))]
@@ -59,12 +60,12 @@ func (a *Admin) usageDays(ctx context.Context, req *api.UsageRequest) (from, to 
 	today := now.UTC().Truncate(24 * time.Hour)
 	to, toErr := time.Parse(time.DateOnly, cmp.Or(req.To, today.Format(time.DateOnly)))
 	from, fromErr := time.Parse(time.DateOnly, cmp.Or(req.From, to.Format("2006-01")+"-01"))
-	switch oldest := today.AddDate(0, 0, -broker.UsageDays); {
+	switch oldest := today.AddDate(0, 0, -model.UsageDays); {
 	case err != nil:
 	case toErr != nil || fromErr != nil || from.After(to):
 		err = broker.ErrInvalid.With("from and to must be days such as %s, the earlier one first; got %.40q and %.40q", today.Format(time.DateOnly), req.From, req.To)
 	case from.Before(oldest):
-		err = broker.ErrInvalid.With("usage is kept for %d days, so from must be %s or later", broker.UsageDays, oldest.Format(time.DateOnly))
+		err = broker.ErrInvalid.With("usage is kept for %d days, so from must be %s or later", model.UsageDays, oldest.Format(time.DateOnly))
 	case to.After(today.AddDate(0, 0, 1)): // the clock may have been read a moment before midnight
 		to = today.AddDate(0, 0, 1)
 	}

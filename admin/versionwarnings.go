@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -22,7 +23,7 @@ func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings [
 		return nil
 	}
 	deployment, _ := a.broker.Deployment(ctx, d.Plugin)
-	var held []broker.HeldVersion
+	var held []model.HeldVersion
 	if deployment.Own != nil {
 		held, _ = a.broker.TemplatePlugins().HeldVersions(ctx, d.Plugin)
 	} else {
@@ -43,11 +44,11 @@ func (a *Admin) notePinnedJobs(ctx context.Context, d *api.Deployed) (warnings [
 }
 
 // strandedJobWarnings says what rollbacks and aborted canaries have left.
-func strandedJobWarnings(d *broker.Deployment, held []broker.HeldVersion) (warnings []string) {
+func strandedJobWarnings(d *model.Deployment, held []model.HeldVersion) (warnings []string) {
 	for _, v := range held {
 		if v.Plugin == d.Plugin && v.Jobs > 0 && stranded.IsWithdrawn(d, v.Digest) {
 			warnings = append(warnings, fmt.Sprintf("the withdrawn version %s still has %s; to bring such jobs back to version %s, run %s",
-				broker.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), broker.ShortDigest(d.Digest), english.Command("job upgrade %s --recover", v.Queue)))
+				model.ShortDigest(v.Digest), english.Plural(v.Jobs, "unfinished job"), model.ShortDigest(d.Digest), english.Command("job upgrade %s --recover", v.Queue)))
 		}
 	}
 	return warnings
@@ -133,7 +134,7 @@ func (a *Admin) retryWarnings(ctx context.Context, queue string, child *broker.J
 	for _, hosts := range byPlugin {
 		if h := &hosts[0]; h.Queue == queue && h.Digest != parent.Version {
 			return []string{fmt.Sprintf("the retry moves this job to version %s if it can, with the input that it has, but its parent stays on version %s; %s moves the whole tree",
-				broker.ShortDigest(h.Digest), broker.ShortDigest(parent.Version), english.Command("job upgrade %s %s", queue, parent.ID))}
+				model.ShortDigest(h.Digest), model.ShortDigest(parent.Version), english.Command("job upgrade %s %s", queue, parent.ID))}
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
@@ -77,9 +78,9 @@ func (a *Admin) supplyStepResult(ctx context.Context, ref api.JobRef, result []b
 	}
 	if step == 0 || job.Cancelling {
 		return api.Job{}, broker.ErrJobStatus.With("job %q takes no result: only a workflow does that is parked with %s at a step, and is not being cancelled",
-			job.ID, broker.ReasonInvalidResult)
+			job.ID, model.ReasonInvalidResult)
 	}
-	if err := a.broker.CheckEffect(ctx, nil, &broker.Effect{Kind: broker.EffectJobResult, Queue: job.Queue, Value: result}); err != nil {
+	if err := a.broker.CheckEffect(ctx, nil, &model.Effect{Kind: model.EffectJobResult, Queue: job.Queue, Value: result}); err != nil {
 		return api.Job{}, err // no confirmation would help
 	}
 	loss, isCertain := journal.StepResultLoss(&job)
@@ -177,7 +178,7 @@ func (a *Admin) holdOnceStored(ctx context.Context, plugin, queue, digest string
 		if err != nil {
 			return err
 		}
-		return a.broker.HoldVersion(ctx, broker.HeldVersion{DeployedVersion: version, Plugin: plugin, Queue: queue})
+		return a.broker.HoldVersion(ctx, model.HeldVersion{DeployedVersion: version, Plugin: plugin, Queue: queue})
 	}
 	isStored := func(*pluginHost) (bool, string) { return !errors.Is(hold(), broker.ErrUnknownModule), "" }
 	hasStarted := func(h *pluginHost) (bool, string) {
@@ -193,16 +194,16 @@ func (a *Admin) holdOnceStored(ctx context.Context, plugin, queue, digest string
 }
 
 // knownVersion returns the details and signatures of a version, which a hold must not lose.
-func (a *Admin) knownVersion(ctx context.Context, plugin, digest string) (broker.DeployedVersion, error) {
+func (a *Admin) knownVersion(ctx context.Context, plugin, digest string) (model.DeployedVersion, error) {
 	d, err := a.broker.Deployment(ctx, plugin)
 	if version, deployed := d.Version(digest); deployed || err != nil {
 		return version, err
 	}
 	held, err := a.broker.HeldVersions(ctx)
-	if i := slices.IndexFunc(held, func(v broker.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
+	if i := slices.IndexFunc(held, func(v model.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
 		return held[i].DeployedVersion, nil
 	}
-	return broker.DeployedVersion{Digest: digest}, err
+	return model.DeployedVersion{Digest: digest}, err
 }
 
 // eachWorkflow visits the unfinished workflows that req names, once each.
@@ -218,7 +219,7 @@ func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit 
 		return visit(&job)
 	}
 	for cursor := ""; ; { // of all statuses at once, so that none slips from one list to another
-		page, err := a.broker.ListJobs(ctx, req.Queue, "", cursor, broker.MaxJobPage)
+		page, err := a.broker.ListJobs(ctx, req.Queue, "", cursor, model.MaxJobPage)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
 			if workflow.IsUnfinished(&page.Jobs[i]) {
 				err = visit(&page.Jobs[i])
@@ -231,11 +232,11 @@ func (a *Admin) eachWorkflow(ctx context.Context, req api.UpgradeRequest, visit 
 }
 
 // withHeldVersions counts the jobs of each version of a plugin, and adds the versions that only workflows keep.
-func withHeldVersions(versions []api.PluginVersion, held []broker.HeldVersion, hosts pluginHosts) []api.PluginVersion {
+func withHeldVersions(versions []api.PluginVersion, held []model.HeldVersion, hosts pluginHosts) []api.PluginVersion {
 	for _, h := range held {
 		i := slices.IndexFunc(versions, func(v api.PluginVersion) bool { return v.SHA256 == h.Digest })
 		if runs := hosts.allRun(h.Digest); i < 0 && (runs || h.Jobs > 0) {
-			version := api.NewPluginVersion(&broker.Deployment{Plugin: h.Plugin, Digest: h.Digest}, &h.DeployedVersion)
+			version := api.NewPluginVersion(&model.Deployment{Plugin: h.Plugin, Digest: h.Digest}, &h.DeployedVersion)
 			if i = len(versions); !runs {
 				version.Status = "held"
 			}

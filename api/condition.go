@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 	"parley/internal/text/wordmatch"
 )
@@ -178,7 +179,7 @@ func (f *DeadLetterFilter) matchDeath(m *broker.Message) bool {
 	if cmp.Or(f.Group, f.SHA256, f.Error, f.Version) == "" {
 		return true
 	}
-	g := broker.GroupOf(m)
+	g := model.GroupOf(m)
 	return is(f.Group, g.ID) && is(f.SHA256, g.Digest) && is(f.Error, g.Error) && strings.HasPrefix(g.Digest, f.Version)
 }
 

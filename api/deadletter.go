@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Resubmitted is the result for one dead letter of a resubmit.
@@ -102,7 +103,7 @@ type DeadLetterMatch struct {
 
 // DeadLetterError returns the text that best explains a dead letter: its description if somebody chose to dead-letter it, else its last error.
 func DeadLetterError(d *broker.DeadLetter) string {
-	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].Outcome == broker.OutcomeDeadLettered || d.Reason == broker.ReasonEdited {
+	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].Outcome == model.OutcomeDeadLettered || d.Reason == model.ReasonEdited {
 		return d.Description
 	}
 	return cmp.Or(d.LastError, d.Description)
@@ -143,7 +144,7 @@ type ResubmitOptions struct {
 }
 
 // NewResubmitted is the result for dead letter seq.
-func NewResubmitted(seq int64, r broker.Receipt, err error) Resubmitted {
+func NewResubmitted(seq int64, r model.Receipt, err error) Resubmitted {
 	result := Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq, Err: err}
 	if err != nil {
 		e := NewError(err)

@@ -3,7 +3,7 @@ package api
 import (
 	"slices"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Host is a live host with its queue monitors.
@@ -25,7 +25,7 @@ type HostValue struct {
 }
 
 // NewHostMonitor converts the monitor m of a host.
-func NewHostMonitor(host string, m *broker.MonitorReport) HostMonitor {
+func NewHostMonitor(host string, m *model.MonitorReport) HostMonitor {
 	return HostMonitor{
 		Host: host, Name: m.Queue, Plugin: m.Plugin, SHA256: m.Digest, Refused: m.Refused, Refusal: m.Refusal, OnTrial: m.OnTrial,
 		CanaryUnits: m.Canary.Units, CanaryFailed: m.Canary.Failed, KeptUnits: m.Current.Units, KeptFailed: m.Current.Failed,
@@ -39,7 +39,7 @@ func NewHostMonitor(host string, m *broker.MonitorReport) HostMonitor {
 
 // StateText is the monitor's state, with the reason if it starts nothing.
 func (m *HostMonitor) StateText() string {
-	return MonitorStateText(&broker.MonitorReport{State: m.State, Off: m.QueueOff, Paused: m.Paused, Recess: m.Recess})
+	return MonitorStateText(&model.MonitorReport{State: m.State, Off: m.QueueOff, Paused: m.Paused, Recess: m.Recess})
 }
 
 // monitorStates are ordered from least to most active.

@@ -192,7 +192,7 @@ type JobsRequest struct {
 	Queue  string
 	Status broker.JobStatus // default: all
 	Cursor string           // Next of the previous page
-	Max    int              // default DefaultPageSize, at most broker.MaxJobPage
+	Max    int              // default DefaultPageSize, at most model.MaxJobPage
 }
 
 // JobPage is one page of jobs, without their results.

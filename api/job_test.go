@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAJobsDataKeepsItsForm(t *testing.T) {
@@ -29,7 +30,7 @@ func TestAJobsDataKeepsItsForm(t *testing.T) {
 }
 
 func TestOnlyACompletedJobHasAResultToDecode(t *testing.T) {
-	for _, status := range broker.JobStatuses() {
+	for _, status := range model.JobStatuses() {
 		job, n := NewJob("q", &broker.Job{Status: status, Result: []byte("7")}), 0
 		err := job.DecodeResult(&n)
 		if completed := status == broker.JobCompleted; completed != (n == 7) || completed == errors.Is(err, broker.ErrJobStatus) {

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // JobOutput is one event of a job's output.
@@ -36,7 +37,7 @@ type JobOutputPage struct {
 }
 
 // NewJobOutputPage converts a page.
-func NewJobOutputPage(stored broker.JobOutputPage) JobOutputPage {
+func NewJobOutputPage(stored model.JobOutputPage) JobOutputPage {
 	page := JobOutputPage{Events: make([]JobOutput, len(stored.Events)), Position: stored.Position, More: stored.More}
 	for i, e := range stored.Events {
 		event := JobOutput{Type: e.Type, Position: e.Position, Attempt: e.Attempt}

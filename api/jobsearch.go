@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 )
 
@@ -33,7 +34,7 @@ type JobSearchRequest struct {
 	Filter JobFilter
 	Words  string // each must occur, ignoring case, in the job's id, type, properties, input or errors
 	Cursor string // Next of the previous page
-	Max    int    // default DefaultPageSize, at most broker.MaxJobPage
+	Max    int    // default DefaultPageSize, at most model.MaxJobPage
 
 	// TopLevelFirst fills the page with jobs that have no parent, and only the room that is left with the newest children that it has passed.
 	// No later page has the other children. Workflows get their Children.
@@ -125,7 +126,7 @@ func (s *Matcher) evaluateJob(start *broker.Message) (filter.Verdict, error) {
 			return filter.Unknown, fmt.Errorf(remedy, name)
 		}
 	}
-	if start.Properties[broker.PropertyDeadLetterSource] == "" && s.where.UsesSystem(filter.DeadLetterSource) {
+	if start.Properties[model.PropertyDeadLetterSource] == "" && s.where.UsesSystem(filter.DeadLetterSource) {
 		return filter.Unknown, fmt.Errorf(remedy, "sys.DeadLetterSource")
 	}
 	return s.where.Evaluate(seen)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 	"parley/internal/text/timestamp"
 )
@@ -23,7 +24,7 @@ func ParseLiteral(text string) (any, error) {
 	if err := in.Decode(&v); err != nil || in.More() || len(bytes.TrimSpace([]byte(text[in.InputOffset():]))) > 0 {
 		return nil, invalid("the value after := must be a number, true, false, a quoted string or @timestamp, not %.100q; for a string write key=text", text)
 	}
-	return broker.PropertyFromJSON(v)
+	return model.PropertyFromJSON(v)
 }
 
 // ParseParameters parses the Params of a Condition.

@@ -2,6 +2,7 @@ package api
 
 import (
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // QueueMonitor is a sample of one queue's counts and activation.
@@ -68,11 +69,11 @@ type HostMonitor struct {
 
 // StateText returns the state, with the reason if the plugin cannot handle messages.
 func (a *Activation) StateText() string {
-	return MonitorStateText(&broker.MonitorReport{State: a.State, Recess: a.Recess})
+	return MonitorStateText(&model.MonitorReport{State: a.State, Recess: a.Recess})
 }
 
 // MonitorStateText returns the state, with the reason if no attempt can start.
-func MonitorStateText(m *broker.MonitorReport) string {
+func MonitorStateText(m *model.MonitorReport) string {
 	switch {
 	case m.Off:
 		return m.State + " (queue off)"

@@ -35,7 +35,7 @@ type DeleteQueuePlan struct {
 	Name     string `json:"queue"`
 	Messages int64  `json:"messages"`
 	Force    bool   `json:"force"`
-	Last     int64  `json:"last"`    // the last arrival that the plan covers, or broker.AnyNumber
+	Last     int64  `json:"last"`    // the last arrival that the plan covers, or model.AnyNumber
 	Missing  bool   `json:"missing"` // the queue has no data, but may still have a directory entry
 
 	Numbering string `json:"-"` // as in broker.PurgePlan

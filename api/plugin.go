@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Deployed is the result of a deploy or rollback.
@@ -64,7 +64,7 @@ func (v PluginVersion) ShortCommit() string {
 }
 
 // NewPluginVersion converts version v of deployment d.
-func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVersion {
+func NewPluginVersion(d *model.Deployment, v *model.DeployedVersion) PluginVersion {
 	status, promotedBy := "kept", ""
 	if v.Refused {
 		status = RolloutRefused
@@ -83,7 +83,7 @@ func NewPluginVersion(d *broker.Deployment, v *broker.DeployedVersion) PluginVer
 	case d.Shadow:
 		status = "shadow"
 	}
-	switched := cmp.Or(v.Switch, &broker.Switch{})
+	switched := cmp.Or(v.Switch, &model.Switch{})
 	return PluginVersion{d.Plugin, v.Digest, status, Time(v.DeployedAt()), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy, switched.Client, Time(switched.Time)}
 }
 
@@ -152,7 +152,7 @@ type FieldDifference struct {
 }
 
 // NewTrial returns the trial of d, with the most frequent difference first.
-func NewTrial(d *broker.Deployment, counts *broker.Trial) *Trial {
+func NewTrial(d *model.Deployment, counts *model.Trial) *Trial {
 	j := Trial{
 		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
 		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed, Waiting: counts.Waiting,
@@ -183,15 +183,15 @@ func (j *Trial) Text() string {
 	case j == nil:
 		return ""
 	case j.Status == "shadow":
-		return fmt.Sprintf("shadow %s: %d of %d differ", broker.ShortDigest(j.SHA256), j.Different, j.Compared)
+		return fmt.Sprintf("shadow %s: %d of %d differ", model.ShortDigest(j.SHA256), j.Different, j.Compared)
 	case j.Status == "given_up" && j.Objection != "":
-		return fmt.Sprintf("canary %s aborted: %s", broker.ShortDigest(j.SHA256), j.Objection)
+		return fmt.Sprintf("canary %s aborted: %s", model.ShortDigest(j.SHA256), j.Objection)
 	case j.Objection != "":
-		return fmt.Sprintf("canary %s, %s: %s", broker.ShortDigest(j.SHA256), Percent(j.Share), j.Objection)
+		return fmt.Sprintf("canary %s, %s: %s", model.ShortDigest(j.SHA256), Percent(j.Share), j.Objection)
 	case j.Status == "given_up":
-		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", broker.ShortDigest(j.SHA256), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
+		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", model.ShortDigest(j.SHA256), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
 	}
-	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", broker.ShortDigest(j.SHA256), Percent(j.Share), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
+	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", model.ShortDigest(j.SHA256), Percent(j.Share), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
 }
 
 // Percent formats a share of 0 to 1 with at most one decimal.
@@ -201,6 +201,6 @@ func Percent(share float64) string {
 
 // Failures is a number of failures with its share.
 func Failures(units, failed int64) string {
-	t := broker.Tally{Units: units, Failed: failed}
+	t := model.Tally{Units: units, Failed: failed}
 	return fmt.Sprintf("%d of %d (%s)", failed, units, Percent(t.FailureShare()))
 }

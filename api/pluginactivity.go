@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -65,7 +65,7 @@ type PluginFailure struct {
 
 // Cause is the same for the failures of one version with one error, apart from its numbers and ids.
 func (f *PluginFailure) Cause() [3]string {
-	return [3]string{f.SHA256, f.Reason, broker.ErrorPattern(f.Text)}
+	return [3]string{f.SHA256, f.Reason, model.ErrorPattern(f.Text)}
 }
 
 // PluginRequest asks for the state and recent history of a plugin.

@@ -1,6 +1,9 @@
 package api
 
-import "parley/broker"
+import (
+	"parley/broker"
+	"parley/internal/model"
+)
 
 // BlockedTask is a maintenance task that cannot make progress.
 type BlockedTask struct {
@@ -279,7 +282,7 @@ func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState
 	}
 	if d := q.Disabled; d != nil {
 		s.Disabled = &Disabled{Since: Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}
-		if d.Reason == broker.DisabledByPoison {
+		if d.Reason == model.DisabledByPoison {
 			s.Disabled.SequenceNumber, s.Disabled.MessageID, s.Disabled.LastError = &d.SequenceNumber, &d.MessageID, &d.LastError
 		}
 	}

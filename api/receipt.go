@@ -1,6 +1,6 @@
 package api
 
-import "parley/broker"
+import "parley/internal/model"
 
 // Receipt confirms that a message is stored.
 type Receipt struct {
@@ -47,29 +47,29 @@ type BatchReceipt struct {
 }
 
 // Outcome names the result of a settlement.
-func Outcome(c broker.Consequence) string {
+func Outcome(c model.Consequence) string {
 	switch c {
-	case broker.Committed:
+	case model.Committed:
 		return "completed"
-	case broker.RolledBack:
+	case model.RolledBack:
 		return "abandoned"
-	case broker.DeadLettered:
+	case model.DeadLettered:
 		return "dead_lettered"
-	case broker.QueueTurned:
+	case model.QueueTurned:
 		return "queue_disabled"
-	case broker.Released:
+	case model.Released:
 		return "released"
-	case broker.Refused:
+	case model.Refused:
 		return "refused"
-	case broker.Postponed:
+	case model.Postponed:
 		return "postponed"
-	case broker.Deferred:
+	case model.Deferred:
 		return "deferred"
 	}
 	return "lost"
 }
 
 // NewReceipt converts r.
-func NewReceipt(r broker.Receipt) Receipt {
+func NewReceipt(r model.Receipt) Receipt {
 	return Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate, Unrouted: r.Unrouted}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Action is how a received message is settled.
@@ -31,7 +32,7 @@ type Settlement struct {
 	Description string // for ActionDeadLetter, or the error of ActionAbandon and ActionPostpone
 	Result      []byte // for ActionComplete of a job; nil: none
 	ResultType  string // the content type of Result; text/plain makes it a string
-	Cause       string // for ActionAbandon and ActionDeadLetter of a job: the error as JSON, for its parent; see broker.BoundCause
+	Cause       string // for ActionAbandon and ActionDeadLetter of a job: the error as JSON, for its parent; see model.BoundCause
 
 	// Delay is for ActionAbandon, where nil uses the queue's retry backoff, and for ActionPostpone, where nil or zero means 1 s, doubling to 5 min.
 	Delay *time.Duration
@@ -49,52 +50,52 @@ type SettleRequest struct {
 }
 
 // Broker validates s for a message of path, and converts it.
-func (s Settlement) Broker(path string) (broker.Settlement, error) {
+func (s Settlement) Broker(path string) (model.Settlement, error) {
 	const deadLettersStay = "%s keeps its messages until they are completed, resubmitted or purged"
 	changesProperties := len(s.Properties)+len(s.RemoveProperties) > 0
 	switch dead := IsDeadLetterPath(path); {
 	case s.Reason != "" && s.Action != ActionDeadLetter:
-		return broker.Settlement{}, invalid("a reason is only valid with dead-letter")
+		return model.Settlement{}, invalid("a reason is only valid with dead-letter")
 	case s.Result != nil && s.Action != ActionComplete:
-		return broker.Settlement{}, invalid("a result is only valid with complete")
+		return model.Settlement{}, invalid("a result is only valid with complete")
 	case s.Cause != "" && s.Action != ActionAbandon && s.Action != ActionDeadLetter:
-		return broker.Settlement{}, invalid("a cause is only valid with abandon and dead-letter")
-	case s.Cause != "" && broker.BoundCause(s.Cause) == "":
-		return broker.Settlement{}, invalid("a cause must be a JSON object with the strings name, message and code, and the objects details and cause")
+		return model.Settlement{}, invalid("a cause is only valid with abandon and dead-letter")
+	case s.Cause != "" && model.BoundCause(s.Cause) == "":
+		return model.Settlement{}, invalid("a cause must be a JSON object with the strings name, message and code, and the objects details and cause")
 	case changesProperties && s.Action != ActionAbandon && s.Action != ActionDeadLetter:
-		return broker.Settlement{}, invalid("property changes are only valid with abandon and dead-letter")
+		return model.Settlement{}, invalid("property changes are only valid with abandon and dead-letter")
 	case s.Delay != nil && s.Action != ActionAbandon && s.Action != ActionPostpone:
-		return broker.Settlement{}, invalid("a delay is only valid with abandon and postpone")
+		return model.Settlement{}, invalid("a delay is only valid with abandon and postpone")
 	case s.Delay != nil && *s.Delay < 0:
-		return broker.Settlement{}, invalid("the delay must not be negative, got %v", *s.Delay)
+		return model.Settlement{}, invalid("the delay must not be negative, got %v", *s.Delay)
 	case dead && s.Action == ActionDeadLetter:
-		return broker.Settlement{}, broker.ErrDeadLetterAgain.With(deadLettersStay, path)
+		return model.Settlement{}, broker.ErrDeadLetterAgain.With(deadLettersStay, path)
 	case dead && s.Action == ActionDefer:
-		return broker.Settlement{}, broker.ErrDeferDead.With(deadLettersStay, path)
+		return model.Settlement{}, broker.ErrDeferDead.With(deadLettersStay, path)
 	case dead && changesProperties:
-		return broker.Settlement{}, invalid("messages in %s cannot be modified: abandon without property changes", path)
+		return model.Settlement{}, invalid("messages in %s cannot be modified: abandon without property changes", path)
 	}
 	for _, name := range s.RemoveProperties {
 		if _, set := s.Properties[name]; set || name == "" {
-			return broker.Settlement{}, invalid("a property to remove needs a name, and must not also be set; got %q", name)
+			return model.Settlement{}, invalid("a property to remove needs a name, and must not also be set; got %q", name)
 		}
 	}
 	switch s.Action {
 	case ActionComplete:
-		commit := broker.Settlement{Verdict: broker.VerdictCommit}
+		commit := model.Settlement{Verdict: model.VerdictCommit}
 		if s.Result != nil {
-			commit.Effects = []broker.Effect{{Kind: broker.EffectJobResult, Queue: path, Value: s.Result, IsText: broker.IsAmbiguousText(s.ResultType, s.Result)}}
+			commit.Effects = []model.Effect{{Kind: model.EffectJobResult, Queue: path, Value: s.Result, IsText: model.IsAmbiguousText(s.ResultType, s.Result)}}
 		}
 		return commit, nil
 	case ActionAbandon:
 		return s.abandon(), nil
 	case ActionDeadLetter:
-		return broker.Settlement{
-			Verdict: broker.VerdictDeadLetter, Reason: s.Reason, Description: s.Description, Cause: broker.BoundCause(s.Cause),
+		return model.Settlement{
+			Verdict: model.VerdictDeadLetter, Reason: s.Reason, Description: s.Description, Cause: model.BoundCause(s.Cause),
 			Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties,
 		}, nil
 	case ActionPostpone:
-		postpone := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
+		postpone := model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, FailText: cmp.Or(s.Description, "postponed by its receiver")}
 		if text, hasNoHandler := strings.CutPrefix(s.Description, reasonNoHandler+": "); hasNoHandler {
 			postpone.FailReason, postpone.FailText = reasonNoHandler, text
 		}
@@ -104,20 +105,20 @@ func (s Settlement) Broker(path string) (broker.Settlement, error) {
 		}
 		return postpone, nil
 	case ActionDefer:
-		return broker.Settlement{Verdict: broker.VerdictDefer}, nil
+		return model.Settlement{Verdict: model.VerdictDefer}, nil
 	case ActionRelease:
-		return broker.Settlement{Verdict: broker.VerdictRelease}, nil
+		return model.Settlement{Verdict: model.VerdictRelease}, nil
 	}
-	return broker.Settlement{}, invalid("unknown settle action %q: use complete, abandon, postpone, defer or dead-letter", s.Action)
+	return model.Settlement{}, invalid("unknown settle action %q: use complete, abandon, postpone, defer or dead-letter", s.Action)
 }
 
-func (s Settlement) abandon() broker.Settlement {
+func (s Settlement) abandon() model.Settlement {
 	pause := time.Duration(-1)
 	if s.Delay != nil {
 		pause = *s.Delay
 	}
-	return broker.Settlement{
-		Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: cmp.Or(s.Description, "abandoned by its receiver"),
-		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties, Cause: broker.BoundCause(s.Cause),
+	return model.Settlement{
+		Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: cmp.Or(s.Description, "abandoned by its receiver"),
+		Pause: pause, Properties: s.Properties, PropertyTypes: s.PropertyTypes, Removed: s.RemoveProperties, Cause: model.BoundCause(s.Cause),
 	}
 }

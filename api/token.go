@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Role is the set of permissions that an access token allows.
@@ -218,7 +219,7 @@ type CreatedToken struct {
 }
 
 // NewToken converts t. now is the broker's clock.
-func NewToken(t *broker.AccessToken, now time.Time) Token {
+func NewToken(t *model.AccessToken, now time.Time) Token {
 	holder := Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...), WeakerRoles: t.WeakerRoles, Plugins: t.Plugins}
 	j := Token{Principal: holder, CreatedTime: Time(t.CreatedAt), CreatedBy: t.CreatedBy, ExpiresAt: Time(t.ExpiresAt), Status: "active"}
 	for _, earlier := range t.Earlier {

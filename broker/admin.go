@@ -1,47 +1,6 @@
 package broker
 
-import "context"
-
-// EntityAdmin creates, alters, lists and removes definitions.
-type EntityAdmin interface {
-	// Apply creates what is missing and alters what differs; nothing is removed unless defs.Origin.Prune says so. With dryRun it only reports
-	// the changes. All of the definitions, and what they refer to, are checked before anything is changed. ErrRevision: a higher revision has
-	// already set some of them. ErrQueueInUse: a queue to be removed received messages since the plan was made, or a receiver holds some.
-	Apply(ctx context.Context, defs Definitions, dryRun bool) ([]Change, error)
-	// Restore recreates the definitions that this client applied and the store has lost. Definitions altered or removed since are left as
-	// they are. ErrUnknownEntity names this client's queues that were deleted on purpose.
-	Restore(ctx context.Context) error
-	// Defined returns all definitions of the namespace, each kind sorted by name.
-	Defined(ctx context.Context) (Definitions, error)
-	// Remove deletes one definition other than a queue (see DeleteQueue). It returns ErrInUse, naming the definitions that refer to it, or
-	// ErrUnknownEntity. Removing a service ends its conversations: its messages are deleted, and the far sides get an Error -8470 (SV-3).
-	Remove(ctx context.Context, r Ref) error
-	// Schedules returns the schedules that were applied, not those set at run time, with their last and next runs, sorted by name.
-	Schedules(ctx context.Context) ([]ScheduleInfo, error)
-	// PauseSchedule pauses or resumes a schedule. A pause survives later applies. A resumed schedule continues with its next run time.
-	PauseSchedule(ctx context.Context, name string, paused bool) error
-}
-
-// QueueAdmin inspects, enables, disables, purges and deletes queues.
-type QueueAdmin interface {
-	// Queues returns the names of all queues, sorted.
-	Queues(ctx context.Context) ([]string, error)
-	// Queue returns one queue, or ErrUnknownEntity.
-	Queue(ctx context.Context, name string) (QueueInfo, error)
-	// SetStatus sets a queue's status. Turning it active restarts the poison counters from 0 (PM-4).
-	SetStatus(ctx context.Context, name string, s QueueStatus) error
-	// DeleteQueue removes a queue, its sub-queues and all their messages, and hosts that serve it do not recreate it. ErrInUse names the
-	// definitions that refer to it. The event queue_deleted records who did it.
-	DeleteQueue(ctx context.Context, name string) error
-	// DeletePlanned is a conditional DeleteQueue. It returns ErrQueueInUse and changes nothing if messages arrived since PlanPurge, or if
-	// a receiver holds messages and held is false.
-	DeletePlanned(ctx context.Context, plan PurgePlan, held bool) error
-	// PlanPurge counts what a purge of path would delete now: waiting messages, but not locked ones.
-	PlanPurge(ctx context.Context, path string) (PurgePlan, error)
-	// PurgePlanned deletes the planned messages that are still waiting, but no later arrivals, in steps that each block Redis for well
-	// under 50 ms. It returns how many it deleted. The event purged records who did it.
-	PurgePlanned(ctx context.Context, plan PurgePlan) (int64, error)
-}
+import "time"
 
 // PurgePlan is what a purge would delete.
 type PurgePlan struct {
@@ -55,21 +14,6 @@ type PurgePlan struct {
 
 	// Numbering makes the plan fail with ErrQueueInUse if the numbers up to Last may have been reused since. "": it is not checked.
 	Numbering string
-}
-
-// AnyNumber as PurgePlan.Last lets DeletePlanned also delete messages that arrived after the plan.
-const AnyNumber = -1
-
-// Auditor verifies that each message is in exactly one place (G5): it scans the keyspace and compares it with the counters.
-type Auditor interface {
-	// Audit compares every queue (or only those named), sub-queues included. It is safe while hosts run: it reads in bounded
-	// steps and fetches no bodies. Its memory use grows with the messages waiting behind locks, not with all stored messages. A
-	// namespace without queues is ErrUnknownEntity, as is a queue that does not exist.
-	Audit(ctx context.Context, queues ...string) (AuditReport, error)
-	// Repair audits like Audit and fixes the differences, unless the queue changes meanwhile. It emits an event for each queue
-	// that it changed. Missing messages stay lost; the others become deliverable in order, and the counters are corrected. The
-	// report's Differences are those that remain.
-	Repair(ctx context.Context, queues ...string) (AuditReport, error)
 }
 
 // AuditReport is what an audit found. Each queue has one of three outcomes: it is consistent, it has differences, or it could
@@ -92,4 +36,68 @@ type Difference struct {
 	Rule  string // the invariant, in words
 	Want  string
 	Got   string
+}
+
+// ResubmitJob is a resumable bulk resubmit of dead letters.
+type ResubmitJob struct {
+	Name    string
+	Path    string
+	Letters int64     // expected number of dead letters; the caller may set it before the job begins
+	Choice  string    // the caller's selection criteria, for the client that resumes the job
+	Last    int64     // last arrival included, as in DeadLetterWalk
+	Reached int64     // sequence number up to which the job is done; 0: no progress yet
+	Moved   int64     // number resubmitted
+	Refused int64     // number selected but rejected
+	Began   time.Time // zero: not started
+	Latest  time.Time // when the latest batch finished
+	Client  string    // who began it
+
+	Numbering string // as in PurgePlan; checked when the job begins
+}
+
+// ModuleSignature is a signature over a module: either over its bytes, or over a payload that holds the sha256 of a registry manifest, which
+// in turn holds the module's sha256.
+type ModuleSignature struct {
+	Signature []byte `json:"signature"`
+	Payload   []byte `json:"payload,omitempty"`  // nil: the module is signed
+	Manifest  []byte `json:"manifest,omitempty"` // nil without a payload
+}
+
+// Event is one thing that happened to a queue, a host or the namespace. docs/reference/events.md lists every type and its fields.
+type Event struct {
+	ID    string // position in the namespace's event order; pass it as EventQuery.After
+	Type  string // queue_disabled, host_lost, purged, …
+	Queue string // "" if the event concerns no queue
+	Time  time.Time
+	// Fields holds the event's details as string, int64, []int64 or, for message properties, map[string]string. Unknown values are absent.
+	Fields map[string]any
+}
+
+// EventQuery says which events are read. The zero value is all that are kept.
+type EventQuery struct {
+	After  string        // only events after this ID
+	Since  time.Time     // only events at or after this time
+	Within time.Duration // maximum age, by the server's clock; 0: any
+	Queues []string      // only those of these queues, where "" is the namespace; none: of all
+	Types  []string      // only those of these types; none: all
+	Last   int           // only the newest Last stored events; 0: all
+	Follow bool          // keep streaming new events until the context ends
+}
+
+// Traffic is what happened on a queue during one point of its history.
+type Traffic struct {
+	Enqueued     int64 // messages; a scheduled one counts when it is accepted and again when it is due
+	Committed    int64 // messages that hosts and external consumers committed
+	Failed       int64 // messages that were rolled back, retried or dead-lettered
+	DeadLettered int64 // messages that entered the DLQ or the transfer DLQ
+	Backlog      int64 // the highest sampled number of ready, locked and retrying messages
+}
+
+// TrafficHistory is the traffic of some queues over time. Every slice has one element per point, oldest first.
+type TrafficHistory struct {
+	Start   time.Time // of the first point, by the broker's clock
+	Step    time.Duration
+	Sampled []time.Duration      // how much of each point the samples cover; 0 where nobody was recording
+	Total   []Traffic            // of all queues of the namespace, without topics
+	Queues  map[string][]Traffic // of the requested queues; one without any traffic is absent
 }

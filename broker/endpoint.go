@@ -1,9 +1,6 @@
 package broker
 
-import (
-	"strings"
-	"time"
-)
+import "time"
 
 // State is the state of a conversation endpoint, as one of Service Broker's two-letter codes (ST-1).
 type State string
@@ -73,25 +70,32 @@ type Endpoint struct {
 	TraceID         string    // of an open initiator's latest such message, or ""
 }
 
-// UnansweredRequest is an initiator that awaits a reply, although its target has consumed every message and has no timer.
-type UnansweredRequest struct {
-	Initiator   Endpoint
-	FarQueue    string
-	SharedGroup string // the target's group, if that has other conversations: one of them may still lead to the reply
+// DialogSide is one side of a conversation with its pending incoming and outgoing messages.
+type DialogSide struct {
+	Endpoint
+	QueueStatus    QueueStatus
+	GroupState     GroupState
+	ParkedBy       []int64   // sequence numbers of the dead letters that block its group here (on_dead_letter: park), ascending
+	Messages       []Message // waiting or locked on this side's queue, in sequence number order
+	Transit        []Message // that were sent from here and wait in the transmission queue, in order
+	TransmitStatus string    // why transmission to the far service is blocked; "": not blocked, or not tried yet
+	NextTry        time.Time // of that transmission; zero when nothing waits
+
+	JobQueue, JobID, JobUID string // of the workflow that began the conversation; only on the side that was asked for
 }
 
-// ConversationID returns the id that both sides of a conversation share, given the handle of either. It is "" if that is no handle.
-func ConversationID(handle string) string {
-	if len(handle) != 36 {
-		return ""
-	}
-	return "00000000" + handle[8:14] + "4" + handle[15:] // without the queue's number, and with the initiator's role
+// Dialog holds the arguments of BEGIN DIALOG.
+type Dialog struct {
+	From, To string
+	Contract string        // "": ContractDefault
+	Group    string        // "": a fresh group; a UUID: join it, or create it with that id (DG-5)
+	Lifetime time.Duration // 0 or Forever: none
 }
 
-// GroupID returns the id of the conversation group with that name. A UUID names the same group in either case.
-func GroupID(name string) string {
-	if len(name) == uuidLength && isUUID(name) {
-		return strings.ToLower(name)
-	}
-	return name
+// GroupState is the state that handlers keep for a group: key → value.
+type GroupState map[string][]byte
+
+// DefaultContract is the built-in contract: the built-in type, sent by either side (CT-6).
+func DefaultContract() Contract {
+	return Contract{Name: ContractDefault, Messages: map[string]Direction{TypeDefault: ByAny}}
 }

@@ -69,16 +69,6 @@ func ExitCode(err error) int {
 	return ExitFailed
 }
 
-// Unanswered reports whether err is an infrastructure failure rather than an answer: ErrUnreachable, ErrCorrupt, or any error that is
-// not an *Error, such as a cancelled context. Such an error never counts against the caller or a handler (G9).
-func Unanswered(err error) bool {
-	var e *Error
-	if err == nil || !errors.As(err, &e) {
-		return err != nil
-	}
-	return e.Is(ErrUnreachable) || e.Is(ErrCorrupt)
-}
-
 // The catalogue. Numbers are those of SQL Server Service Broker, reasons those of Azure Service Bus where they exist.
 var (
 	// ErrQueueDisabled is returned by a receive from, or an external send to, a queue that is off or disabled.

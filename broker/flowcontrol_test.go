@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestParseRate(t *testing.T) {
@@ -19,7 +20,7 @@ func TestParseRate(t *testing.T) {
 		"1000/ms": {"1000/ms", 100_000}, "1000000/s": {"1000000/s", 100_000}, "9/90s": {"9/1m30s", 1}, "2/1.5s": {"2/1.5s", 1},
 		"50/sec": {"50/s", 5}, "100/min": {"100/m", 1}, "100/minute": {"100/m", 1}, "9/hour": {"9/h", 1}, "3/day": {"3/24h", 1}, "3/1d": {"3/24h", 1},
 	} {
-		r, err := broker.ParseRate(text)
+		r, err := model.ParseRate(text)
 		if err != nil || r.String() != want.canonical || r.DefaultBurst() != want.burst {
 			t.Errorf("ParseRate(%q) = %q with burst %d, %v; want %v", text, r, r.DefaultBurst(), err, want)
 		}
@@ -29,7 +30,7 @@ func TestParseRate(t *testing.T) {
 		"0/s": "1 to 1000000", "1000001/h": "1 to 1000000", "99999999999999999999/s": "1 to 1000000",
 		"5/0s": "1ms to 24h", "5/-1s": "1ms to 24h", "5/25h": "1ms to 24h", "1/1500us": "whole milliseconds", "1001/ms": "1000000/s",
 	} {
-		if _, err := broker.ParseRate(text); !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if _, err := model.ParseRate(text); !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("ParseRate(%q): %v; want ErrInvalid with %q", text, err, want)
 		}
 	}
@@ -40,16 +41,16 @@ func FuzzParseRate(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		r, err := broker.ParseRate(text)
+		r, err := model.ParseRate(text)
 		if err != nil {
 			return
 		}
-		if again, err := broker.ParseRate(r.String()); err != nil || again != r {
+		if again, err := model.ParseRate(r.String()); err != nil || again != r {
 			t.Fatalf("%q prints as %q, which reads as %v, %v", text, r, again, err)
 		}
 		q := broker.DefaultQueue("q", false)
 		q.RateLimit = broker.RateLimit{Rate: r, Burst: r.DefaultBurst()}
-		if err := broker.CheckQueueSettings(&q); err != nil {
+		if err := model.CheckQueueSettings(&q); err != nil {
 			t.Fatalf("%q: %v", text, err)
 		}
 	})
@@ -83,7 +84,7 @@ func TestFlowControlSettingsAreChecked(t *testing.T) {
 		{subscription, func(q *settings) { q.Compression = "zstd" }, "set compression on its topic"},
 	} {
 		c.change(&c.q)
-		err := broker.CheckQueueSettings(&c.q)
+		err := model.CheckQueueSettings(&c.q)
 		if (err == nil) != (c.want == "") || err != nil && (!errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v; want %q", broker.Stated(c.q), err, c.want)
 		}

@@ -2,28 +2,19 @@ package broker
 
 import (
 	"cmp"
-	"context"
 	"strconv"
 	"time"
 )
 
-// Defaults and limits of job queues.
+// Defaults of job queues.
 const (
 	DefaultJobRetention    = 24 * time.Hour
 	DefaultMaxFinishedJobs = 100_000
 	DefaultJobMaxWait      = time.Hour
-	DefaultJobHistoryKeep  = 90 * 24 * time.Hour
 
 	MaxFinishedJobBytes = 256 << 20 // the default of JobSettings.MaxFinishedBytes
-	MaxKeptInputBytes   = 64 << 20  // of the large inputs that the finished jobs of one queue keep
-	MaxJobProgress      = 1 << 10
 
-	MaxCancelledLock = 10 * time.Minute // from a job's cancellation until renewals no longer keep its lock token
-	MaxJobPage       = 1000
 )
-
-// PropertyCancelled marks the delivery of a job that is being cancelled. Its receiver should release it without doing the work.
-const PropertyCancelled = "parley.cancelled"
 
 // JobSettings makes each message of a queue a job, with a status and a result. The zero value is off.
 type JobSettings struct {
@@ -77,11 +68,6 @@ const (
 	JobFailed    JobStatus = "failed"
 	JobCancelled JobStatus = "cancelled"
 )
-
-// JobStatuses lists the statuses in the order of a job's life.
-func JobStatuses() []JobStatus {
-	return []JobStatus{JobScheduled, JobQueued, JobRunning, JobRetrying, JobWaiting, JobCompleted, JobFailed, JobCancelled}
-}
 
 // Done reports whether nothing more happens to the job by itself. A failed job can still be retried while it has its dead letter.
 func (s JobStatus) Done() bool { return s == JobCompleted || s == JobFailed || s == JobCancelled }
@@ -143,111 +129,8 @@ type EarlyCancel struct {
 	MessageID string    // of the message or job that it handled; "" for a batch
 }
 
-// JobPage is one page of a list of jobs, newest first.
-type JobPage struct {
-	Jobs   []Job
-	Next   string              // the cursor of the next page; "" on the last
-	Counts map[JobStatus]int64 // of the whole queue; nil in a search
-
-	Examined    int              // how many jobs a search examined
-	Since       time.Time        // a search has examined the jobs that were created from this time on; zero if there are none
-	NotKept     int              // how many of those had no stored properties to match
-	NoVersion   int              // how many completed or failed ones had no version to match
-	Unavailable map[string]error // the queues that a search could not read
-
-	MoreChildren int // the matching children that a search for top-level jobs has left out
-}
-
-// JobSearch selects jobs. A zero condition selects all.
-type JobSearch struct {
-	Queues       []string
-	Status       JobStatus
-	IDPrefix     string
-	Version      string              // a prefix of the digest that Job.Version, Job.EndedBy or a failed attempt names
-	Since, Until time.Time           // of their creation; Until is excluded
-	Match        func(*Message) bool // gets a job's Input, without the body
-	Cursor       string
-	Limit        int
-}
-
-// JobRerun says how a finished job is started again.
-type JobRerun struct {
-	Key     string         // a repeat with this key starts nothing; "" for none
-	From    string         // the step at which a workflow goes on, or ""
-	Journal *JournalCommit // with From, its history before that step
-	Input   *[]byte        // replaces the kept input; nil: unchanged
-}
-
-// JobReport is the heartbeat of one running job, by its reader and id or by its lock token.
-type JobReport struct {
-	Reader, ID string
-	Token      string
-	Progress   []byte     // nil: unchanged
-	Output     *JobAppend // only in a call that reports nothing else
-}
-
-// Jobs reads and controls the jobs of job queues. A job is named by its id and uid. An empty uid means the id's current job: its oldest
-// unfinished one, or else its latest. Errors: ErrUnknownEntity, ErrNotJobQueue, ErrUnknownJob.
-type Jobs interface {
-	// Job returns one job, with its result.
-	Job(ctx context.Context, queue, id, uid string) (Job, error)
-	// StartedJob returns the job that a send started, debounced or repeated.
-	StartedJob(ctx context.Context, queue string, sent Receipt) (Job, error)
-	// ListJobs returns up to limit jobs, of any status for "". A job appears once across pages, even if its status changes meanwhile.
-	ListJobs(ctx context.Context, queue string, status JobStatus, cursor string, limit int) (JobPage, error)
-	// WatchJob calls yield with the job and with each change that it sees, until the job is Done or yield returns false. It stays with that
-	// job when its id is used again, and outlasts an outage of the store.
-	WatchJob(ctx context.Context, queue, id, uid string, yield func(Job) bool) error
-	// CancelJob ends a job that is not locked. A locked one is returned as Cancelling: its attempt is interrupted, and commits only if its database
-	// transaction commits first. Cancelling again is no error. It returns ErrJobStatus if the job has completed or finally failed.
-	CancelJob(ctx context.Context, queue, id, uid string) (Job, error)
-	// RetryJob resubmits the dead letter of a failed job, or ends the backoff of a retrying one. Otherwise it returns ErrJobStatus.
-	RetryJob(ctx context.Context, queue, id, uid string) (Job, error)
-	// ReportJobs stores progress or output, and returns for each report nil, ErrJobCancelled or ErrLockLost.
-	ReportJobs(ctx context.Context, queue string, reports []JobReport) ([]error, error)
-}
-
 // IsJob reports whether m is the message of a job, and not its dead letter.
 func (m *Message) IsJob() bool { return m.JobUID != "" && m.Dead == nil }
-
-// CheckJobProgress rejects progress that is too large.
-func CheckJobProgress(progress []byte) error {
-	if len(progress) > MaxJobProgress {
-		return ErrJobDataSize.With("the progress has %d bytes, and the limit is %d; report a number or a short summary", len(progress), MaxJobProgress)
-	}
-	return nil
-}
-
-// CheckJobs returns what is wrong with the job settings of q, alone or together with its other settings.
-func (q *QueueSettings) CheckJobs() error {
-	const silentRemoval = "would remove the message of a job that has not ended; cancel the job instead"
-	if !q.Jobs.On() {
-		return nil
-	}
-	for _, rule := range []struct {
-		broken  bool
-		problem string
-	}{
-		{q.Topic != nil || q.Subscription != nil, "only a queue can have them; forward a subscription to a job queue with forward_to"},
-		{q.Jobs.Retention < time.Second, "retention must be at least 1s"},
-		{q.Jobs.MaxFinished < 1, "max_finished must be at least 1"},
-		{q.Jobs.MaxFinishedBytes < 0, "max_finished_bytes must not be negative"},
-		{q.Jobs.MaxWait < time.Millisecond, "max_wait must be at least 1ms"},
-		{q.Jobs.History.Database == "" && q.Jobs.History.Keep != 0, "history needs a database"},
-		{q.Jobs.History.Database != "" && q.Jobs.History.Keep < time.Second, "history.keep must be at least 1s"},
-		{q.DefaultTTL != 0, "default_message_time_to_live " + silentRemoval},
-		{q.DeadLetterTTL || q.ExpireSessions, "jobs never expire; remove dead_lettering_on_message_expiration and expire_whole_sessions"},
-		{q.ForwardTo != "", "a queue with forward_to runs nothing; set jobs on the queue that it forwards to"},
-		{q.ForwardDeadTo != "", "a failed job needs its dead letter for a retry; remove forward_dead_letters_to"},
-		{q.RequiresSession, "each job is a session of its own; remove requires_session"},
-		{q.AfterDeadLetter() != "park", "a failed job waits for its retry, so on_dead_letter must be park"},
-	} {
-		if rule.broken {
-			return ErrInvalid.With("queue %q: jobs: %s", q.Name, rule.problem)
-		}
-	}
-	return nil
-}
 
 func (s JobSettings) words() []Setting {
 	if !s.On() {
@@ -264,4 +147,68 @@ func (s JobSettings) words() []Setting {
 		words = append(words, Setting{"jobs.history.database", s.History.Database}, Setting{"jobs.history.keep", spanText(s.History.Keep)})
 	}
 	return words
+}
+
+// JobAppend adds a chunk to a job's output. Its report is answered with nil, ErrLockLost, or ErrJobDataSize once the output is truncated.
+type JobAppend struct {
+	Sequence int64 // 1 for an attempt's first, then 2 and so on. A repeat appends nothing
+	Chunk    []byte
+
+	// The holder of a lock token sets none of these.
+	Attempt         string // unique to one run of the handler
+	Step            string
+	Commits, Failed bool // the attempt's last append has one of them
+}
+
+// OutputType is the type of an event in a job's output.
+type OutputType string
+
+// The types of events in a job's output.
+const (
+	OutputAttempt   OutputType = "attempt"   // an attempt begins to write
+	OutputChunk     OutputType = "chunk"     // the attempt wrote a chunk
+	OutputDiscard   OutputType = "discard"   // the attempt did not succeed, so ignore its chunks
+	OutputTruncated OutputType = "truncated" // the rest of what the attempt wrote is missing
+	OutputReset     OutputType = "reset"     // Redis lost events that the reader has, so the output starts over
+	OutputEnd       OutputType = "end"       // the job has ended
+)
+
+// Cancellation says whether and how a workflow is cancelled.
+type Cancellation int
+
+// The levels of cancellation.
+const (
+	NotCancelled  Cancellation = iota
+	CancelAndUndo              // cancel and await its children, then run its undo steps
+	CancelAtOnce               // only cancel its children
+)
+
+// JournalHead is the state of a workflow at one moment.
+type JournalHead struct {
+	Now      time.Time // by the broker's clock
+	Pages    int
+	Position string // of its last commit
+	Digest   string // of the version that it is pinned to
+	HasMail  bool
+	Cancel   Cancellation
+	Upgrade  bool      // its next delivery should try the current version
+	RetryAt  time.Time // the end of its step's backoff, if other waits may interrupt that
+
+	// Step is the step that was due. It is set only in the message of a DeadAttempt.
+	Step WorkflowStep
+}
+
+// WorkflowStep names a step of a workflow. It is zero for none.
+type WorkflowStep struct {
+	Kind string // "step" or "undo"
+	Name string
+}
+
+// JobSignal is a named value for a workflow.
+type JobSignal struct {
+	Name string
+	Body []byte // JSON, or empty
+	Key  string // a second signal with this key is dropped; "": a new one
+
+	Traceparent string // the W3C context that the workflow's trace links to; a traced client sets it
 }

@@ -1,6 +1,11 @@
 package broker
 
-import "time"
+import (
+	"crypto/sha1"
+	"encoding/hex"
+	"strconv"
+	"time"
+)
 
 // Kind distinguishes an application message from the three system messages.
 type Kind byte
@@ -113,12 +118,6 @@ type DeadLetter struct {
 	Raw         [][]byte      // for a malformed entry (ReasonMalformedEnvelope): its field names and values, in order
 }
 
-// MaxAttempts is how many attempts are recorded per message. MaxAttemptText is the approximate size limit of each one's text, in bytes.
-const (
-	MaxAttempts    = 10
-	MaxAttemptText = 200
-)
-
 // Attempt is one attempt at a message that did not succeed.
 type Attempt struct {
 	At      time.Time `json:"time"`     // when it ended, by Redis's clock
@@ -128,12 +127,6 @@ type Attempt struct {
 	Digest  string    `json:"sha256"`   // SHA-256 of the plugin's module; "" without one
 	TraceID string    `json:"trace_id"` // of the attempt; "" if it was not traced
 }
-
-// OutcomeDeadLettered is the Outcome of an attempt whose handler or receiver asked for a dead letter.
-const OutcomeDeadLettered = "DeadLettered"
-
-// MaxReasonChars is the greatest length of a dead-letter reason, description and last error, in characters (ST-4).
-const MaxReasonChars = 4096
 
 // Outgoing is a message to be sent. The zero value of each field is its default.
 type Outgoing struct {
@@ -156,17 +149,29 @@ type Outgoing struct {
 	StandardProperties
 }
 
-// Receipt is the answer to an accepted send.
-type Receipt struct {
-	SequenceNumber int64 // 0 for a duplicate
-	MessageID      string
-	Duplicate      bool // it was dropped, because its id is that of an unfinished job, or of a recent message in a queue that detects duplicates
-	// Unrouted says that a topic dropped it, because no subscription selected it. It is false for a message that waits at the topic, such as a delayed one.
-	Unrouted bool
-}
-
 // WaitsWithoutDeadline reports whether m stands for a workflow that no timer will wake. It is then scheduled for 68 years; no deadline is later than 30.
 func (m *Message) WaitsWithoutDeadline() bool {
 	const never = 60 * 365 * 24 * time.Hour
 	return m.JobUID != "" && time.Until(m.ScheduledAt) > never
+}
+
+// UID identifies the message for good. Unlike its sequence number it survives forwarding and resubmits, and unlike its message id no sender can
+// repeat it. An edited message and each copy in a subscription have their own. path is the queue or sub-queue that holds m.
+//
+// The scripts derive the same values when they move a message (lazy/uid.lua).
+func (m *Message) UID(path string) string {
+	entity, uid := ParsePath(path).Entity, m.StoredUID
+	if uid == "" {
+		uid = DeriveUID(entity, strconv.FormatInt(m.SequenceNumber, 10)+"@"+strconv.FormatInt(m.EnqueuedAt.UnixMilli(), 10))
+	}
+	if _, _, subscription := SplitSubscription(entity); subscription {
+		return DeriveUID(uid, entity)
+	}
+	return uid
+}
+
+// DeriveUID returns the uid of a message that results from cause. It uses SHA-1 because scripts in Redis have no other hash.
+func DeriveUID(cause, detail string) string {
+	sum := sha1.Sum([]byte(cause + "\n" + detail))
+	return hex.EncodeToString(sum[:12])
 }

@@ -90,3 +90,8 @@ func cutFold(s, suffix string) (string, bool) {
 	}
 	return s, false
 }
+
+// IsReservedSegment reports whether a part of a path between slashes names a sub-queue or subscriptions, and so is no part of a queue's name.
+func IsReservedSegment(seg string) bool {
+	return strings.EqualFold(seg, segDeadLetter) || strings.EqualFold(seg, segTransfer) || strings.EqualFold(seg, segSubscriptions)
+}

@@ -70,21 +70,6 @@ func (t PropertyType) Value(text string) (any, error) {
 	return v, nil
 }
 
-// PropertyFromJSON returns the property value of v, which was decoded with json.Decoder.UseNumber. A number without a point or an exponent is an
-// integer, and is never rounded to a float.
-func PropertyFromJSON(v any) (any, error) {
-	switch v := v.(type) {
-	case json.Number:
-		if strings.ContainsAny(string(v), ".eE") {
-			return PropertyFloat.Value(string(v))
-		}
-		return PropertyInteger.Value(string(v))
-	case bool, string:
-		return v, nil
-	}
-	return nil, ErrInvalid.With("the value is not a scalar: it must be a string, a number or a boolean; put lists and objects into the body, and omit null values")
-}
-
 // PropertyOf returns text and type of a property with that value: a string, []byte, int, int64, float64, bool or time.Time. For any other kind of
 // value, a non-finite float, and a time outside of the years 0 to 9999 it returns ErrPropertyValue.
 func PropertyOf(value any) (text string, t PropertyType, err error) {

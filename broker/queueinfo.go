@@ -1,21 +1,8 @@
 package broker
 
 import (
-	"context"
+	"slices"
 	"time"
-)
-
-// QueueLister reads the state of all queues at once.
-type QueueLister interface {
-	// EachQueue calls yield for every queue in name order until it returns false. It reads all of them in a few round trips. An error
-	// reading one queue is passed with its name and does not affect the others. Queues deleted meanwhile are omitted.
-	EachQueue(ctx context.Context, yield func(name string, q QueueInfo, err error) bool) error
-}
-
-// Reasons why a queue is not active.
-const (
-	DisabledByPoison   = "poison"   // a message failed as often as the queue allows (PM-3)
-	DisabledByOperator = "operator" // an operator changed its status
 )
 
 // Disabled says since when a queue is not active, and why. The message fields describe the message whose failure reached the limit.
@@ -37,4 +24,17 @@ type Holder struct {
 	Messages int64     // how many
 	Since    time.Time // when it got the oldest of them
 	Until    time.Time // when the first of its locks ends, unless it is renewed
+}
+
+// BlockedTask is background work on a queue that cannot make progress. Hosts keep retrying it.
+type BlockedTask struct {
+	Task   string // such as "fan-out", "forwarding" or "transmission to queue:orders"
+	Reason string
+	Since  time.Time
+}
+
+// IsFenced reports whether the queue is behind the recovery fence; see Recovery.
+func (q *QueueInfo) IsFenced() bool {
+	const fencedTask = "delivery"
+	return slices.ContainsFunc(q.Blocked, func(t BlockedTask) bool { return t.Task == fencedTask })
 }

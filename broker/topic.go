@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 )
@@ -15,9 +14,6 @@ type Topic struct {
 	// FilterDialect is "" for Parley's own evaluation of rules, or DialectAzure.
 	FilterDialect string `json:",omitempty"`
 }
-
-// DialectAzure evaluates filters as Azure Service Bus was observed to, where that differs from its documentation.
-const DialectAzure = "azure"
 
 // Subscription is what makes a queue a subscription of a topic. Its name is FormatSubscriptionPath; nobody sends to it.
 type Subscription struct {
@@ -64,9 +60,6 @@ type RuleProperty struct {
 // DefaultRule is the name of the rule that a subscription has when it states none. It selects every message (RU-1).
 const DefaultRule = "$Default"
 
-// MaxSubscriptions is how many subscriptions a topic may have (RU-6).
-const MaxSubscriptions = 2000
-
 // DefaultTopic returns the default settings of a topic.
 func DefaultTopic(name string) QueueSettings {
 	q := DefaultQueue(name, false)
@@ -79,104 +72,6 @@ func DefaultSubscription(topic, name string) QueueSettings {
 	q := DefaultQueue(FormatSubscriptionPath(topic, name), false)
 	q.Subscription = &Subscription{Rules: []Rule{{Name: DefaultRule}}}
 	return q
-}
-
-// checkTopic returns what is wrong with q as a topic or a subscription, or as neither.
-func checkTopic(q *QueueSettings) error {
-	topic, name, is := SplitSubscription(q.Name)
-	switch {
-	case is != (q.Subscription != nil):
-		return ErrInvalid.With("queue %q: a subscription has the name of its topic, /Subscriptions/ and its own, and only a subscription has rules", q.Name)
-	case is && q.Topic != nil:
-		return ErrInvalid.With("%q cannot be a topic and a subscription", q.Name)
-	case is && q.DetectDuplicates:
-		return ErrInvalid.With("subscription %q: requires_duplicate_detection is a setting of its topic (DD-4)", q.Name)
-	case is && q.ValidateMessages:
-		return ErrInvalid.With("subscription %q: set validate_messages on its topic", q.Name)
-	case is:
-		return errors.Join(CheckQueueName(topic), CheckSubscriptionName(name), uniqueRules(q))
-	case q.Topic == nil:
-		return CheckQueueName(q.Name)
-	}
-	errs := []error{CheckQueueName(q.Name)}
-	plain := DefaultTopic(q.Name)
-	plain.DefaultTTL, plain.MaxMessageSize, plain.Durable, plain.SkipReplicas = q.DefaultTTL, q.MaxMessageSize, q.Durable, q.SkipReplicas
-	plain.DetectDuplicates, plain.DuplicateWindow = q.DetectDuplicates, q.DuplicateWindow
-	plain.ValidateMessages, plain.Compression, plain.MaxSize = q.ValidateMessages, q.Compression, q.MaxSize
-	if q.OnDeadLetter == "continue" { // the default of earlier releases, which stored topics have
-		plain.OnDeadLetter = q.OnDeadLetter
-	}
-	plain.RateLimit, plain.Fairness = q.RateLimit, q.Fairness // rejected by their own checks
-	if diff := Altered(plain, bare(*q)); diff != "" {
-		errs = append(errs, ErrInvalid.With("topic %q: nobody receives from it, so it has no such setting: %s; give it to the subscriptions", q.Name, diff))
-	}
-	if d := q.Topic.FilterDialect; d != "" && d != DialectAzure {
-		errs = append(errs, ErrInvalid.With("topic %q: unknown filter dialect %q; use %s, or leave it out", q.Name, d, DialectAzure))
-	}
-	if q.Topic.Unrouted != "" {
-		errs = append(errs, CheckSubscriptionName(q.Topic.Unrouted))
-	}
-	return errors.Join(errs...)
-}
-
-// bare returns q without its topic-only settings.
-func bare(q QueueSettings) QueueSettings {
-	q.Topic = &Topic{}
-	return q
-}
-
-func uniqueRules(q *QueueSettings) error {
-	seen := map[string]bool{}
-	for _, r := range q.Subscription.Rules {
-		if key := strings.ToLower(r.Name); seen[key] {
-			return ErrInvalid.With("subscription %q: the rule %q is defined twice; names of rules are the same in any case", q.Name, r.Name)
-		} else {
-			seen[key] = true
-		}
-	}
-	return nil
-}
-
-// CheckTopics validates topics, subscriptions and services against each other. The arguments must be the complete resulting set.
-func CheckTopics(queues []QueueSettings, services []Service) error {
-	there, count := map[string]*QueueSettings{}, map[string]int{}
-	for i := range queues {
-		there[queues[i].Name] = &queues[i]
-		if topic, _, ok := SplitSubscription(queues[i].Name); ok {
-			count[topic]++
-		}
-	}
-	var errs []error
-	for i := range queues {
-		q := &queues[i]
-		topic, name, is := SplitSubscription(q.Name)
-		if t := there[topic]; is && t != nil && t.Topic == nil {
-			errs = append(errs, ErrInvalid.With("%q is a queue and no topic: it cannot have the subscription %q", topic, name))
-		}
-		if n := count[q.Name]; n > MaxSubscriptions {
-			errs = append(errs, ErrInvalid.With("topic %q has %d subscriptions, at most %d are allowed", q.Name, n, MaxSubscriptions))
-		}
-		if q.Topic != nil && q.Topic.Unrouted != "" {
-			errs = append(errs, checkUnrouted(q, there[FormatSubscriptionPath(q.Name, q.Topic.Unrouted)]))
-		}
-	}
-	for _, s := range services {
-		if q := there[s.Queue]; q != nil && (q.Topic != nil || q.Subscription != nil) {
-			errs = append(errs, ErrInvalid.With("service %q: dialogs need a queue, and %q is a topic or a subscription", s.Name, s.Queue))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// checkUnrouted validates s, the topic's catch-all subscription (Topic.Unrouted); s is nil if it does not exist.
-func checkUnrouted(topic, s *QueueSettings) error {
-	switch name := topic.Topic.Unrouted; {
-	case s == nil:
-		return ErrInvalid.With("topic %q: unrouted names the subscription %q, which it does not have", topic.Name, name)
-	case s.Subscription != nil && len(s.Subscription.Rules) > 0:
-		return ErrInvalid.With("topic %q: the subscription %q gets what no other one gets (unrouted), so it cannot have rules of its own: state rules: []", topic.Name, name)
-	}
-	return nil
 }
 
 // words returns the settings of a topic or subscription as config file keys and values.

@@ -1,24 +1,6 @@
 package broker
 
-import (
-	"context"
-	"time"
-)
-
-// The kinds of Step.
-const (
-	StepSend     = "send"     // a send from outside a handler
-	StepAttempt  = "attempt"  // a delivery attempt
-	StepEnd      = "end"      // a handler ended a conversation
-	StepTimer    = "timer"    // a handler set a timer
-	StepUnrouted = "unrouted" // a topic dropped a message that no subscription selected
-)
-
-// Retention limits of each queue's trail.
-const (
-	KeptSteps = 10_000         // approximate number of newest steps kept
-	KeptFor   = 24 * time.Hour // how long steps are kept, within KeptSteps
-)
+import "time"
 
 // Step is one event in a message's history, as parley trace shows it. Attempts that did not commit are always recorded, and so are all later
 // attempts at their messages; other attempts and sends only if their trace is sampled.
@@ -86,12 +68,4 @@ type SentStep struct {
 
 	MessageType string `json:"type,omitempty"`
 	ErrorCode   int    `json:"code,omitempty"` // of an END WITH ERROR
-}
-
-// Trail stores the recent history of messages as Steps.
-type Trail interface {
-	// KeepSteps appends steps to the trails of their queues. It is best effort: nothing depends on them.
-	KeepSteps(ctx context.Context, steps []Step) error
-	// Steps calls yield with the steps of all queues since then, those of a queue in their order, until it returns false.
-	Steps(ctx context.Context, since time.Time, yield func(*Step) bool) error
 }

@@ -114,29 +114,6 @@ func (s Schedule) Words() []Setting {
 	return words
 }
 
-// Altered describes the settings that differ between old and now, as key, old value → new value. It returns "" if none does.
-func Altered(old, now Definition) string {
-	was, is := map[string]string{}, map[string]string{}
-	var keys []string
-	for _, s := range old.Words() {
-		was[s.Key] = s.Value
-		keys = append(keys, s.Key)
-	}
-	for _, s := range now.Words() {
-		is[s.Key] = s.Value
-		if _, both := was[s.Key]; !both {
-			keys = append(keys, s.Key)
-		}
-	}
-	var out []string
-	for _, k := range keys {
-		if was[k] != is[k] {
-			out = append(out, k+" "+orNone(was[k])+" → "+orNone(is[k]))
-		}
-	}
-	return strings.Join(out, ", ")
-}
-
 func orNone(value string) string {
 	if value == "" {
 		return "none"
@@ -192,6 +169,29 @@ func Stated(d Definition) string {
 	for _, s := range d.Words() {
 		if s.Value != usual[s.Key] {
 			out = append(out, s.Key+" "+s.Value)
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// Altered describes the settings that differ between old and now, as key, old value → new value. It returns "" if none does.
+func Altered(old, now Definition) string {
+	was, is := map[string]string{}, map[string]string{}
+	var keys []string
+	for _, s := range old.Words() {
+		was[s.Key] = s.Value
+		keys = append(keys, s.Key)
+	}
+	for _, s := range now.Words() {
+		is[s.Key] = s.Value
+		if _, both := was[s.Key]; !both {
+			keys = append(keys, s.Key)
+		}
+	}
+	var out []string
+	for _, k := range keys {
+		if was[k] != is[k] {
+			out = append(out, k+" "+orNone(was[k])+" → "+orNone(is[k]))
 		}
 	}
 	return strings.Join(out, ", ")

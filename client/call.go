@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 	"parley/internal/text/english"
 )
@@ -102,7 +103,7 @@ func (w *callWatch) check(ctx context.Context) {
 	switch arrived := err == nil; {
 	case arrived && far.Waiting == 0:
 		isRequest := func(m *broker.Message) bool { return m.Conversation == w.handle }
-		err := w.broker.WalkDead(ctx, queue, broker.DeadLetterWalk{From: w.last + 1, Wanted: isRequest, Most: 1}, func(m *broker.Message) bool {
+		err := w.broker.WalkDead(ctx, queue, model.DeadLetterWalk{From: w.last + 1, Wanted: isRequest, Most: 1}, func(m *broker.Message) bool {
 			why := m.Dead.Description
 			if !strings.Contains(why, m.Dead.LastError) {
 				why += "; last error: " + m.Dead.LastError
@@ -125,5 +126,5 @@ func (c *Client) endCall(ctx context.Context, handle string, answer *api.Message
 		_ = c.Complete(ctx, *answer)
 	}
 	// Without an answer the target is not told: after an EndDialog its handler's reply would fail, and count as a poison message.
-	_ = c.dialogs.End(ctx, handle, broker.Ending{Cleanup: answer == nil}, api.DefaultGroupWait)
+	_ = c.dialogs.End(ctx, handle, model.Ending{Cleanup: answer == nil}, api.DefaultGroupWait)
 }

@@ -13,8 +13,8 @@ import (
 	"log/slog"
 	"sync"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/system/buildinfo"
 	"parley/internal/text/optionnames"
 )
@@ -63,8 +63,8 @@ func (o Options) Broker() redisbroker.Options {
 type Client struct {
 	broker  *redisbroker.Broker
 	options Options
-	sender  broker.Sender
-	dialogs broker.Dialogs
+	sender  model.Sender
+	dialogs model.Dialogs
 	tracer  Tracer // nil: sends are not traced
 
 	telemetry Telemetry // nil: deliveries are not observed
@@ -103,9 +103,9 @@ func New(b *redisbroker.Broker, opt Options) *Client {
 // Tracer adds spans and trace context to sends. *tracing.Telemetry implements it.
 type Tracer interface {
 	// Sender wraps sends to queues and topics.
-	Sender(next broker.Sender) broker.Sender
+	Sender(next model.Sender) model.Sender
 	// Dialogs wraps sends on conversations.
-	Dialogs(next broker.Dialogs) broker.Dialogs
+	Dialogs(next model.Dialogs) model.Dialogs
 }
 
 // WithTracer returns a client that shares c's connections and traces its sends.

@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 )
 
 // BeginDialog starts a conversation and returns the initiator's side. Messages wait if the target service does not exist yet.
@@ -28,7 +29,7 @@ func (c *Client) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.D
 		return api.DialogEnded{}, broker.ErrInvalid.With("a cleanup drops the conversation's messages, so it cannot keep them: choose one")
 	}
 	side, _ := c.broker.Endpoint(ctx, req.Handle) // End reports what is wrong with the handle
-	if err := c.dialogs.End(ctx, req.Handle, broker.Ending{Code: req.ErrorCode, Text: req.Description, Cleanup: req.Cleanup, KeepMessages: req.KeepMessages}, req.Wait); err != nil {
+	if err := c.dialogs.End(ctx, req.Handle, model.Ending{Code: req.ErrorCode, Text: req.Description, Cleanup: req.Cleanup, KeepMessages: req.KeepMessages}, req.Wait); err != nil {
 		return api.DialogEnded{ConversationHandle: req.Handle}, err
 	}
 	return api.DialogEnded{ConversationHandle: req.Handle, Ended: true, Warning: compensationWarning(&side, &req)}, nil

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // cancelWait is how long CancelJob waits for a running job to end.
@@ -34,7 +35,7 @@ func (c *Client) StartJobWith(ctx context.Context, queue string, opt api.SendOpt
 		return api.Job{}, err
 	}
 	r := sent.Receipts[0]
-	stored, err := c.broker.StartedJob(ctx, queue, broker.Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate})
+	stored, err := c.broker.StartedJob(ctx, queue, model.Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate})
 	switch {
 	case err != nil && (r.Duplicate || sent.Replayed):
 		return api.Job{}, fmt.Errorf("job %q was started before, and is not started again: %w", r.MessageID, err)

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // jobHeartbeat is how often the holder of a job asks whether it was cancelled. Every second heartbeat may carry progress.
@@ -35,7 +36,7 @@ func (d *Delivery) Progress(progress []byte) error {
 	if d.lock == nil || !d.lock.isJob {
 		return broker.ErrNotJobQueue.With("message %d of %q is not a job that Messages has locked, so it has no progress", d.SequenceNumber, d.Queue)
 	}
-	if err := broker.CheckJobProgress(progress); err != nil {
+	if err := model.CheckJobProgress(progress); err != nil {
 		return err
 	}
 	if d.lock.settling.Load() {
@@ -49,7 +50,7 @@ func (d *Delivery) Progress(progress []byte) error {
 }
 
 // RenewWithProgress is Renew for a job, and stores its progress. Both return [broker.ErrJobCancelled] once the job is cancelled, and still renew
-// the lock, for up to [broker.MaxCancelledLock].
+// the lock, for up to [model.MaxCancelledLock].
 func (c *Client) RenewWithProgress(ctx context.Context, queue, lockToken string, progress []byte) (api.Settled, error) {
 	if err := c.reportJob(ctx, queue, lockToken, append([]byte{}, progress...)); err != nil && !errors.Is(err, broker.ErrJobCancelled) {
 		return api.Settled{}, err
@@ -58,7 +59,7 @@ func (c *Client) RenewWithProgress(ctx context.Context, queue, lockToken string,
 }
 
 func (c *Client) reportJob(ctx context.Context, queue, lockToken string, progress []byte) error {
-	answers, err := c.broker.ReportJobs(ctx, queue, []broker.JobReport{{Token: lockToken, Progress: progress}})
+	answers, err := c.broker.ReportJobs(ctx, queue, []model.JobReport{{Token: lockToken, Progress: progress}})
 	if err != nil {
 		return err
 	}
@@ -104,13 +105,13 @@ func (l *lock) storeProgress(ctx context.Context, always bool) error {
 }
 
 // receiveUncancelled is the broker's Receive, except that it releases jobs that are being cancelled instead of returning them, which ends them.
-func (c *Client) receiveUncancelled(ctx context.Context, path string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
+func (c *Client) receiveUncancelled(ctx context.Context, path string, opt model.ReceiveOptions) ([]model.Delivery, error) {
 	for deadline := time.Now().Add(opt.Wait); ; opt.Wait = max(0, time.Until(deadline)) {
 		deliveries, err := c.broker.Receive(ctx, path, opt)
-		var cancelled []broker.Delivery
-		deliveries = slices.DeleteFunc(deliveries, func(d broker.Delivery) bool {
+		var cancelled []model.Delivery
+		deliveries = slices.DeleteFunc(deliveries, func(d model.Delivery) bool {
 			m := &d.Unit.Messages[0]
-			is := m.IsJob() && m.Properties[broker.PropertyCancelled] != ""
+			is := m.IsJob() && m.Properties[model.PropertyCancelled] != ""
 			if is {
 				cancelled = append(cancelled, d)
 			}
@@ -127,12 +128,12 @@ func (c *Client) receiveUncancelled(ctx context.Context, path string, opt broker
 }
 
 // release returns deliveries to their queue, even if ctx has ended. If that fails, their locks expire.
-func (c *Client) release(ctx context.Context, path string, deliveries []broker.Delivery) {
+func (c *Client) release(ctx context.Context, path string, deliveries []model.Delivery) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
 	defer cancel()
-	settlements := make([]broker.TokenSettlement, len(deliveries))
+	settlements := make([]model.TokenSettlement, len(deliveries))
 	for i, d := range deliveries {
-		settlements[i] = broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}}
+		settlements[i] = model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictRelease}}
 	}
 	_, _ = c.settleTokens(ctx, path, settlements)
 }

@@ -9,12 +9,13 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/joboutput"
 )
 
 // JobOutput returns one page of a job's output.
 func (c *Client) JobOutput(ctx context.Context, req api.JobOutputRequest) (api.JobOutputPage, error) {
-	page, err := c.broker.JobOutput(ctx, broker.JobOutputRead{
+	page, err := c.broker.JobOutput(ctx, model.JobOutputRead{
 		Queue: req.Queue, ID: req.ID, UID: req.UID, Owner: req.Owner, After: req.After, Wait: req.Wait,
 	})
 	return api.NewJobOutputPage(page), err
@@ -50,8 +51,8 @@ func (c *Client) FollowJobOutput(ctx context.Context, ref api.JobRef, after stri
 // AppendJobOutput appends a chunk to the output of a received job, and reports whether it was dropped because the output is truncated.
 // Number the chunks of a lock token from 1, and append one at a time. A repeat appends nothing.
 func (c *Client) AppendJobOutput(ctx context.Context, queue, lockToken string, next broker.JobAppend) (truncated bool, err error) {
-	report := broker.JobReport{Token: lockToken, Output: &broker.JobAppend{Sequence: next.Sequence, Chunk: next.Chunk, Step: next.Step}}
-	answers, err := c.broker.ReportJobs(ctx, queue, []broker.JobReport{report})
+	report := model.JobReport{Token: lockToken, Output: &broker.JobAppend{Sequence: next.Sequence, Chunk: next.Chunk, Step: next.Step}}
+	answers, err := c.broker.ReportJobs(ctx, queue, []model.JobReport{report})
 	if err != nil {
 		return false, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 )
 
@@ -63,7 +64,7 @@ type receiver struct {
 }
 
 // next waits for one message, through errors that may pass.
-func (r *receiver) next(ctx context.Context) (broker.Delivery, error) {
+func (r *receiver) next(ctx context.Context) (model.Delivery, error) {
 	for backoff := firstBackoff; ctx.Err() == nil; {
 		received, err := r.client.receive(workernote.ForThisProcess(ctx), r.request)
 		switch {
@@ -80,14 +81,14 @@ func (r *receiver) next(ctx context.Context) (broker.Delivery, error) {
 			sleep(ctx, backoff)
 			backoff = min(2*backoff, longestBackoff)
 		default:
-			return broker.Delivery{}, err
+			return model.Delivery{}, err
 		}
 	}
-	return broker.Delivery{}, ctx.Err()
+	return model.Delivery{}, ctx.Err()
 }
 
 // deliver runs the loop's body, and reports whether the loop goes on.
-func (r *receiver) deliver(loop, renewing context.Context, received broker.Delivery, yield func(*Delivery, error) bool) (more bool) {
+func (r *receiver) deliver(loop, renewing context.Context, received model.Delivery, yield func(*Delivery, error) bool) (more bool) {
 	ctx, stop := context.WithCancel(renewing)
 	l := &lock{client: r.client, path: r.request.Path, token: received.Token, isJob: received.Unit.Messages[0].IsJob()}
 	traced, _ := r.client.beginAttempt(loop, l.path, received)

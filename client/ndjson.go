@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/caller"
 )
 
@@ -80,10 +81,10 @@ func parseLine(text []byte, maxSize int, onDialogMessage func()) (api.Outgoing, 
 	var line api.MessageInput
 	m, err := line.Parse(text)
 	if err == nil {
-		err = broker.CheckPlainType(m.Type)
+		err = model.CheckPlainType(m.Type)
 	}
 	if err == nil {
-		err = broker.CheckOutgoing(&m, maxSize)
+		err = model.CheckOutgoing(&m, maxSize)
 	}
 	if err == nil && line.Conversation != "" && onDialogMessage != nil {
 		onDialogMessage()
@@ -93,7 +94,7 @@ func parseLine(text []byte, maxSize int, onDialogMessage func()) (api.Outgoing, 
 
 // lineBatch collects messages for one broker call.
 type lineBatch struct {
-	sender   broker.Sender
+	sender   model.Sender
 	progress api.Progress
 	receipt  api.BatchReceipt
 

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // peekBatch is how many messages one broker call reads.
@@ -71,13 +72,13 @@ func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Messa
 	if len(found) == 0 || found[0].SequenceNumber != seq {
 		return api.Message{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": list its messages with parley peek")
 	}
-	if err := broker.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
+	if err := model.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
 		return api.Message{}, err
 	}
 	return api.NewMessage(&found[0]), nil
 }
 
-// CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none. Add their ids with [broker.WithMessageIDs].
+// CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none. Add their ids with [model.WithMessageIDs].
 func (c *Client) CancelScheduled(ctx context.Context, queue string, seqs ...int64) ([]api.MessageRemoved, error) {
 	return c.CancelScheduledWith(ctx, queue, api.CancelOptions{}, seqs...)
 }

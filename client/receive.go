@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/consume"
 )
 
@@ -30,24 +31,24 @@ func (c *Client) Receive(ctx context.Context, req api.ReceiveRequest) ([]api.Mes
 	return c.lockedMessages(ctx, req.Path, c.withoutWaitingUncertain(ctx, req, deliveries)), err
 }
 
-func isUncertain(d broker.Delivery) bool { return d.Unit.IsUncertain }
+func isUncertain(d model.Delivery) bool { return d.Unit.IsUncertain }
 
 // withoutWaitingUncertain releases the prefetched deliveries if one of them was prefetched by a receiver that died. Its next expiry counts, so it
 // must go only to a free handler.
-func (c *Client) withoutWaitingUncertain(ctx context.Context, req api.ReceiveRequest, deliveries []broker.Delivery) []broker.Delivery {
+func (c *Client) withoutWaitingUncertain(ctx context.Context, req api.ReceiveRequest, deliveries []model.Delivery) []model.Delivery {
 	starting := min(max(1, req.Max)-req.Prefetch, len(deliveries))
 	if starting < 0 || !slices.ContainsFunc(deliveries[starting:], isUncertain) {
 		return deliveries
 	}
-	var releases []broker.TokenSettlement
+	var releases []model.TokenSettlement
 	for _, d := range deliveries[starting:] {
-		releases = append(releases, broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictRelease}})
+		releases = append(releases, model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictRelease}})
 	}
 	_, _ = c.broker.SettleMany(context.WithoutCancel(ctx), req.Path, releases) // or their locks expire
 	return deliveries[:starting]
 }
 
-func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.Delivery, error) {
+func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]model.Delivery, error) {
 	if req.Max < 0 {
 		return nil, broker.ErrInvalid.With("max must be at least 1, got %d", req.Max)
 	}
@@ -55,7 +56,7 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.
 	if req.Prefetch < 0 || req.Prefetch > n {
 		return nil, broker.ErrInvalid.With("prefetch is a part of max, so it must be 0 to %d, got %d", n, req.Prefetch)
 	}
-	opt := broker.ReceiveOptions{
+	opt := model.ReceiveOptions{
 		Max: n, Top: n, Wait: req.Wait, Lock: req.Lock, Conversation: req.Conversation, Group: req.Group,
 		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers, IsPrefetch: req.Prefetch > 0,
 	}
@@ -71,7 +72,7 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]broker.
 }
 
 // receiveOnePerGroup returns messages that can be handled concurrently without breaking any order.
-func (c *Client) receiveOnePerGroup(ctx context.Context, path string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
+func (c *Client) receiveOnePerGroup(ctx context.Context, path string, opt model.ReceiveOptions) ([]model.Delivery, error) {
 	opt.Top = 1
 	deliveries, err := c.receiveUncancelled(ctx, path, opt)
 	if !errors.Is(err, broker.ErrNoSession) {
@@ -97,7 +98,7 @@ func (c *Client) QueueTime(ctx context.Context, path string) (time.Time, error) 
 }
 
 // lockedMessages begins the attempts at deliveries, and converts them.
-func (c *Client) lockedMessages(ctx context.Context, path string, deliveries []broker.Delivery) []api.Message {
+func (c *Client) lockedMessages(ctx context.Context, path string, deliveries []model.Delivery) []api.Message {
 	messages := make([]api.Message, 0, len(deliveries))
 	for _, d := range deliveries {
 		_, traceparent := c.beginAttempt(ctx, path, d)
@@ -114,7 +115,7 @@ func (c *Client) lockedMessages(ctx context.Context, path string, deliveries []b
 // Consume receives up to req.Max messages in batches, passes each batch to use, and then settles it with s, even if ctx has ended meanwhile.
 // A settlement without an action leaves the messages locked. If use fails, the batch is released without counting a delivery.
 func (c *Client) Consume(ctx context.Context, req api.ReceiveRequest, s api.Settlement, use func([]api.Message) error) error {
-	units := map[string]*broker.Unit{} // of the current batch, by lock token; knowing them lets Redis settle more in one call
+	units := map[string]*model.Unit{} // of the current batch, by lock token; knowing them lets Redis settle more in one call
 	consumer := consume.Consumer{
 		Use:      use,
 		Released: func(err error) error { return &ReleasedError{Path: req.Path, Err: err} },
@@ -148,15 +149,15 @@ func (e *ReleasedError) Error() string {
 func (e *ReleasedError) Unwrap() error { return e.Err }
 
 // settleAll settles deliveries alike in one call, and returns an error or nil for each that it has tried.
-func (c *Client) settleAll(ctx context.Context, path string, tokens []string, units map[string]*broker.Unit, how api.Settlement) ([]error, error) {
+func (c *Client) settleAll(ctx context.Context, path string, tokens []string, units map[string]*model.Unit, how api.Settlement) ([]error, error) {
 	s, err := how.Broker(path)
 	if err != nil {
 		return nil, err
 	}
-	settlements := make([]broker.TokenSettlement, len(tokens))
+	settlements := make([]model.TokenSettlement, len(tokens))
 	for i, token := range tokens {
 		s.Unit = units[token]
-		settlements[i] = broker.TokenSettlement{Token: token, Settlement: s}
+		settlements[i] = model.TokenSettlement{Token: token, Settlement: s}
 	}
 	results, err := c.settleTokens(ctx, path, settlements)
 	failures := make([]error, len(results))

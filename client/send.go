@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Limits of one broker call when many messages are sent.
@@ -66,7 +67,7 @@ func (c *Client) SendCopies(ctx context.Context, req api.SendCopiesRequest) (api
 	defer cancel()
 	var total api.Receipt
 	for sent := 0; sent < req.Count; {
-		var receipts []broker.Receipt
+		var receipts []model.Receipt
 		err := api.ErrInterrupted
 		if ctx.Err() == nil {
 			receipts, err = c.sender.Send(call, req.Queue, slices.Repeat([]api.Outgoing{req.Message}, min(batch, req.Count-sent))...)

@@ -5,13 +5,14 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // SendWith stores messages in order, all or none, with options. With an idempotency key it is safe to repeat from any process, also after
 // broker.ErrUnknownStored.
 func (c *Client) SendWith(ctx context.Context, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
 	call := &sendWithOptions{to: c.broker, options: opt}
-	var sender broker.Sender = call
+	var sender model.Sender = call
 	if c.tracer != nil {
 		sender = c.tracer.Sender(call)
 	}
@@ -22,20 +23,20 @@ func (c *Client) SendWith(ctx context.Context, queue string, opt api.SendOptions
 	return api.Sent{Receipts: newReceipts(stored), Replayed: call.replayed}, nil
 }
 
-// sendWithOptions is one send as a broker.Sender, so that a Tracer can wrap it.
+// sendWithOptions is one send as a model.Sender, so that a Tracer can wrap it.
 type sendWithOptions struct {
-	to       broker.OptionSender
+	to       model.OptionSender
 	options  api.SendOptions
 	replayed bool
 }
 
-func (s *sendWithOptions) Send(ctx context.Context, queue string, messages ...broker.Outgoing) ([]broker.Receipt, error) {
+func (s *sendWithOptions) Send(ctx context.Context, queue string, messages ...broker.Outgoing) ([]model.Receipt, error) {
 	result, err := s.to.SendWith(ctx, queue, s.options, messages...)
 	s.replayed = result.Replayed
 	return result.Receipts, err
 }
 
-func newReceipts(stored []broker.Receipt) []api.Receipt {
+func newReceipts(stored []model.Receipt) []api.Receipt {
 	receipts := make([]api.Receipt, len(stored))
 	for i, r := range stored {
 		receipts[i] = api.NewReceipt(r)

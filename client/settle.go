@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -14,7 +15,7 @@ func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled
 	if err != nil {
 		return api.Settled{}, err
 	}
-	results, err := c.settleTokens(ctx, req.Path, []broker.TokenSettlement{{Token: req.LockToken, Settlement: s}})
+	results, err := c.settleTokens(ctx, req.Path, []model.TokenSettlement{{Token: req.LockToken, Settlement: s}})
 	if err == nil {
 		err = results[0].Err
 	}
@@ -24,7 +25,7 @@ func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled
 	return api.Settled{LockToken: req.LockToken, Outcome: api.Outcome(results[0].Consequence)}, nil
 }
 
-func settlementOf(req api.SettleRequest) (broker.Settlement, error) {
+func settlementOf(req api.SettleRequest) (model.Settlement, error) {
 	s, err := req.Broker(req.Path)
 	s.Stack = workflow.StackIn(req.Cause)
 	return s, err
@@ -33,14 +34,14 @@ func settlementOf(req api.SettleRequest) (broker.Settlement, error) {
 // SettleMany settles deliveries of one path in as few Redis calls as it can. It returns a result and an error for each request, in order.
 func (c *Client) SettleMany(ctx context.Context, requests []api.SettleRequest) ([]api.Settled, []error) {
 	settled, errs := make([]api.Settled, len(requests)), make([]error, len(requests))
-	var batch []broker.TokenSettlement
+	var batch []model.TokenSettlement
 	var places []int
 	for i, req := range requests {
-		var s broker.Settlement
+		var s model.Settlement
 		if req.Path != requests[0].Path {
 			errs[i] = broker.ErrInvalid.With("one call settles messages of one path, and got %q and %q", requests[0].Path, req.Path)
 		} else if s, errs[i] = settlementOf(req); errs[i] == nil {
-			batch, places = append(batch, broker.TokenSettlement{Token: req.LockToken, Settlement: s}), append(places, i)
+			batch, places = append(batch, model.TokenSettlement{Token: req.LockToken, Settlement: s}), append(places, i)
 		}
 	}
 	if len(batch) == 0 {

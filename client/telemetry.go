@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -12,14 +13,14 @@ import (
 type Telemetry interface {
 	Tracer
 	// Received begins the attempt at d. It returns ctx with the attempt's span, and that span's traceparent or "".
-	Received(ctx context.Context, path string, d broker.Delivery) (context.Context, string)
+	Received(ctx context.Context, path string, d model.Delivery) (context.Context, string)
 	// Settling precedes settlements, and returns the function that takes their results. locked looks up the tokens
 	// that another process received.
-	Settling(path, client string, all []broker.TokenSettlement, locked func(tokens []string) []broker.Delivery) func([]broker.SettleResult)
+	Settling(path, client string, all []model.TokenSettlement, locked func(tokens []string) []model.Delivery) func([]model.SettleResult)
 	// Advancing precedes a write to the journal of a worker's workflow, and returns the function to call once it is stored.
-	Advancing(path string, d broker.Delivery, round *workflow.Round) (stored func())
+	Advancing(path string, d model.Delivery, round *workflow.Round) (stored func())
 	// Died ends an attempt whose lock expired.
-	Died(*broker.DeadAttempt)
+	Died(*model.DeadAttempt)
 }
 
 // WithTelemetry is WithTracer for a client that also receives: each delivery is an attempt with a span and metrics.
@@ -31,7 +32,7 @@ func (c *Client) WithTelemetry(t Telemetry) *Client {
 	return observed
 }
 
-func (c *Client) beginAttempt(ctx context.Context, path string, d broker.Delivery) (_ context.Context, traceparent string) {
+func (c *Client) beginAttempt(ctx context.Context, path string, d model.Delivery) (_ context.Context, traceparent string) {
 	if c.telemetry == nil {
 		return ctx, ""
 	}
@@ -39,11 +40,11 @@ func (c *Client) beginAttempt(ctx context.Context, path string, d broker.Deliver
 }
 
 // settleTokens is the broker's SettleMany, and ends the attempts.
-func (c *Client) settleTokens(ctx context.Context, path string, all []broker.TokenSettlement) ([]broker.SettleResult, error) {
+func (c *Client) settleTokens(ctx context.Context, path string, all []model.TokenSettlement) ([]model.SettleResult, error) {
 	if c.telemetry == nil {
 		return c.broker.SettleMany(ctx, path, all)
 	}
-	settled := c.telemetry.Settling(path, cmp.Or(broker.Actor(ctx), c.options.Name), all, func(tokens []string) []broker.Delivery {
+	settled := c.telemetry.Settling(path, cmp.Or(broker.Actor(ctx), c.options.Name), all, func(tokens []string) []model.Delivery {
 		found, _ := c.broker.Locked(ctx, path, tokens) // telemetry must not fail a settlement
 		return found
 	})
@@ -52,16 +53,16 @@ func (c *Client) settleTokens(ctx context.Context, path string, all []broker.Tok
 	return results, err
 }
 
-// signalSender is one signal as a broker.Sender, so that a Tracer can wrap it.
+// signalSender is one signal as a model.Sender, so that a Tracer can wrap it.
 type signalSender struct {
-	to     broker.Workflows
+	to     model.Workflows
 	uid    string
 	signal broker.JobSignal
 	job    broker.Job
 }
 
-func (s *signalSender) Send(ctx context.Context, queue string, carriers ...broker.Outgoing) (_ []broker.Receipt, err error) {
+func (s *signalSender) Send(ctx context.Context, queue string, carriers ...broker.Outgoing) (_ []model.Receipt, err error) {
 	s.signal.Traceparent = carriers[0].Properties[broker.PropertyTraceparent]
 	s.job, err = s.to.SignalJob(ctx, queue, carriers[0].MessageID, s.uid, s.signal)
-	return make([]broker.Receipt, 1), err
+	return make([]model.Receipt, 1), err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -54,9 +55,9 @@ func TestAC_1_no_readers_allowed_starts_none_and_warns(t *testing.T) {
 func TestAC_13_one_group_keeps_one_reader_working(t *testing.T) {
 	onEachBroker(t, func(t *testing.T, e *env) {
 		var order []int64
-		f := &fakeRunner{handle: func(_ context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(_ context.Context, inv *Invocation) model.Settlement {
 			order = append(order, inv.Unit.Messages[0].SequenceNumber)
-			return broker.Settlement{}
+			return model.Settlement{}
 		}}
 		r := e.start(one(PluginConfig{Runner: f, MaxReaders: 5}))
 		e.send("q", "session", 100)
@@ -123,7 +124,7 @@ func TestAC_17_lowering_the_limit_kills_nothing(t *testing.T) {
 		if got := g.peak.Load(); got > 2 {
 			t.Errorf("handlers at once under the new limit: got %d, want 2", got)
 		}
-		if n := g.cancelled.Load() + r.info("q").Settled[broker.Released]; n != 0 {
+		if n := g.cancelled.Load() + r.info("q").Settled[model.Released]; n != 0 {
 			t.Errorf("attempts that the new limit ended: got %d, want 0", n)
 		}
 	})
@@ -240,11 +241,11 @@ func TestQueueOffStopsReadersWithOneLine(t *testing.T) { // AC-8
 	onEachBroker(t, func(t *testing.T, e *env) {
 		e.define(broker.DefaultQueue("poison", true))
 		var good atomic.Bool
-		f := &fakeRunner{handle: func(context.Context, *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(context.Context, *Invocation) model.Settlement {
 			if good.Load() {
-				return broker.Settlement{}
+				return model.Settlement{}
 			}
-			return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: "no"}
+			return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: "no"}
 		}}
 		r := e.start(one(PluginConfig{Queue: "poison", Runner: f, MaxReaders: 4}))
 		e.send("poison", "session", 1)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -37,42 +37,42 @@ type attempts struct {
 }
 
 // of returns the function that runs the units of rd. retired is closed when rd stops receiving.
-func (a *attempts) of(rd broker.Reader, slots int, retired <-chan struct{}) runUnit {
+func (a *attempts) of(rd model.Reader, slots int, retired <-chan struct{}) runUnit {
 	slot := attemptSlot{inv: a.template, reader: rd.Name(), currentName: rd.Name, outages: rd, retired: retired}
 	slot.inv.IsLastAttempt, slot.inv.ReportsCommits = rd.IsLastAttempt, true
 	if rd.HasMemoryShare() {
 		slot.share = rd
 	}
 	all := slices.Repeat([]attemptSlot{slot}, slots)
-	return func(ctx context.Context, slot int, u *broker.Unit) finished { return a.runAll(ctx, &all[slot], u) }
+	return func(ctx context.Context, slot int, u *model.Unit) finished { return a.runAll(ctx, &all[slot], u) }
 }
 
 // attemptSlot holds the values that successive attempts in one slot reuse. A slot runs one unit at a time, and neither a Runner nor an Observer
 // retains its arguments.
 type attemptSlot struct {
-	reader      string              // its first name, for spans
-	currentName func() string       // of the reader, which changes when it recovers from a lost reply
-	outages     broker.OutageReader // the reader
-	share       broker.MemoryShare  // the reader, or nil if its queue has no share
+	reader      string             // its first name, for spans
+	currentName func() string      // of the reader, which changes when it recovers from a lost reply
+	outages     model.OutageReader // the reader
+	share       model.MemoryShare  // the reader, or nil if its queue has no share
 	retired     <-chan struct{}
 
 	inv  Invocation
 	told Attempt // passed to the observer
 	ran  Result  // the result passed to the observer
 
-	committer *broker.Ran // shared by the slot's commits, so it is replaced and never changed
+	committer *model.Ran // shared by the slot's commits, so it is replaced and never changed
 }
 
 // ranVersion returns the Ran of a commit. It allocates only when the version changes.
-func (s *attemptSlot) ranVersion() *broker.Ran {
+func (s *attemptSlot) ranVersion() *model.Ran {
 	if s.committer == nil || s.committer.Digest != s.inv.Digest {
-		s.committer = &broker.Ran{Digest: s.inv.Digest}
+		s.committer = &model.Ran{Digest: s.inv.Digest}
 	}
 	return s.committer
 }
 
 // run makes one attempt at u. ctx ends it: at the end of the drain, or when the reader loses its lease.
-func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) finished {
+func (a *attempts) run(ctx context.Context, own *attemptSlot, u *model.Unit) finished {
 	before := a.breaker.state()
 	if before != 0 && a.breaker.open() || a.gate != nil && !a.gate.MayRun(ctx) || own.share != nil && !own.share.MayStart() {
 		return released(u)
@@ -86,7 +86,7 @@ func (a *attempts) run(ctx context.Context, own *attemptSlot, u *broker.Unit) fi
 
 // attempt runs u once the throttle has admitted it. before is the breaker's state at that time, and throttled is
 // admit's counted result.
-func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit, p *plugin, before int64, throttled bool) finished {
+func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *model.Unit, p *plugin, before int64, throttled bool) finished {
 	inv := &own.inv
 	inv.Unit, inv.Attempt, inv.Trace = u, attemptNumber(u), nil
 	if inv.FairKey = ""; p.callsOut {
@@ -105,7 +105,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	}
 	a.running.Add(-1)
 	res.Settlement.Unit = u
-	broker.SpareBatch(&res.Settlement)
+	model.SpareBatch(&res.Settlement)
 	a.throttle.ended(res, throttled)
 	handlerRan := a.database == nil || tx != nil
 	a.outages.applyPostponementRules(&res.Settlement, handlerRan)
@@ -121,9 +121,9 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	if p.trial != nil && handlerRan && inv.Attempt == 1 {
 		a.workflows.CountFarFailure(ctx, p.trial, inv.Digest, &res.Settlement)
 	}
-	broker.AutoEnd(&res.Settlement)
+	model.AutoEnd(&res.Settlement)
 	if own.share != nil && handlerRan && !own.share.MaySettle(ctx, &res.Settlement) {
-		res.Settlement = broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}
+		res.Settlement = model.Settlement{Unit: u, Verdict: model.VerdictRelease}
 	}
 	if span != nil {
 		if reported := res.Telemetry; reported != nil {
@@ -134,17 +134,17 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 	if len(res.Settlement.Effects) > 0 {
 		passTraceContext(u, res.Settlement.Effects)
 	}
-	if handlerRan && res.Settlement.Verdict == broker.VerdictCommit {
+	if handlerRan && res.Settlement.Verdict == model.VerdictCommit {
 		res.Settlement.Ran = own.ranVersion()
 		if res.Workflow != nil && IsRetry(u) { // its trace has this commit, which must name its step
-			res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, Step: res.Workflow.Summary()}
+			res.Settlement.Ran = &model.Ran{Digest: inv.Digest, Step: res.Workflow.Summary()}
 		}
 	}
 	if tx != nil {
 		a.endTransaction(ctx, p, tx, res, span)
 	}
-	if v := res.Settlement.Verdict; v == broker.VerdictRollback || v == broker.VerdictDeadLetter || v == broker.VerdictPostpone {
-		res.Settlement.Ran = &broker.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent()), Step: res.Workflow.Summary()}
+	if v := res.Settlement.Verdict; v == model.VerdictRollback || v == model.VerdictDeadLetter || v == model.VerdictPostpone {
+		res.Settlement.Ran = &model.Ran{Digest: inv.Digest, TraceID: traceOf(inv.Traceparent()), Step: res.Workflow.Summary()}
 	}
 	recovered := a.outages.applyOutage(res)
 	if a.recorder != nil {
@@ -157,8 +157,8 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *broker.Unit
 }
 
 // released returns the result that releases u without an attempt.
-func released(u *broker.Unit) finished {
-	return finished{settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true}}
+func released(u *model.Unit) finished {
+	return finished{settlement: model.Settlement{Unit: u, Verdict: model.VerdictRelease, Refund: true}}
 }
 
 // traceOf is the id of the trace in a W3C traceparent, version-trace-span-flags; "" without one.
@@ -192,10 +192,10 @@ func (a *attempts) startSpan(p *plugin, own *attemptSlot) AttemptSpan {
 }
 
 // attemptNumber returns the 1-based attempt number: one more than the highest count of failures and postponements among u's messages.
-func attemptNumber(u *broker.Unit) int {
+func attemptNumber(u *model.Unit) int {
 	n := 0
 	for i := range u.Messages {
-		n = max(n, u.Messages[i].DeliveryCount+u.Messages[i].Postponements())
+		n = max(n, u.Messages[i].DeliveryCount+model.Postponements(&u.Messages[i]))
 	}
 	return n + 1
 }

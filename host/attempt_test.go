@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -16,14 +17,14 @@ func TestObservedAttempts(t *testing.T) {
 		e.define(broker.DefaultQueue("retries", true)) // at once
 		o := &spyObserver{}
 		f := &fakeRunner{}
-		f.handle = func(_ context.Context, inv *Invocation) broker.Settlement {
+		f.handle = func(_ context.Context, inv *Invocation) model.Settlement {
 			if inv.Traceparent() != fmt.Sprint("tp-", inv.Attempt) {
 				t.Errorf("traceparent: got %q", inv.Traceparent())
 			}
 			if f.runs.Load() == 1 {
-				return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonTrap}
+				return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonTrap}
 			}
-			return broker.Settlement{}
+			return model.Settlement{}
 		}
 		r := e.start(func(c *Config) {
 			one(PluginConfig{Queue: "retries", Runner: f})(c)
@@ -60,11 +61,11 @@ func TestRunnerIsSwitchedBetweenAttempts(t *testing.T) {
 // TestSingleDeadLettersAreLogged: a unit that commits and dead-letters one of its messages says which, and why.
 func TestSingleDeadLettersAreLogged(t *testing.T) {
 	onEachBroker(t, func(t *testing.T, e *env) {
-		r := e.start(one(PluginConfig{Runner: &fakeRunner{handle: func(context.Context, *Invocation) broker.Settlement {
-			return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "NoRepository", Text: "it is gone"}}}
+		r := e.start(one(PluginConfig{Runner: &fakeRunner{handle: func(context.Context, *Invocation) model.Settlement {
+			return model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Reason: "NoRepository", Text: "it is gone"}}}
 		}}}))
 		e.send("q", "", 1)
-		redistest.Eventually(t, "the dead letter", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1 })
+		redistest.Eventually(t, "the dead letter", func() bool { return r.info("q").Settled[model.DeadLettered] == 1 })
 		r.halt()
 		if n := r.log.count("reason=NoRepository description=\"it is gone\""); n != 1 {
 			t.Errorf("%d lines say so:\n%s", n, r.log.buf.String())
@@ -80,9 +81,9 @@ func TestAnEndThatTheHandlerLeftIsDone(t *testing.T) {
 	}
 	run := h.monitors["q"].attempts.of(&fakeReader{}, 1, nil)
 	for _, on := range []bool{true, false} {
-		u := &broker.Unit{AutoEnd: on, Messages: []broker.Message{{Kind: broker.KindEndDialog, Conversation: "c"}}}
+		u := &model.Unit{AutoEnd: on, Messages: []broker.Message{{Kind: broker.KindEndDialog, Conversation: "c"}}}
 		got := run(t.Context(), 0, u).settlement.Effects
-		if on != (len(got) == 1 && got[0].Kind == broker.EffectEnd && got[0].Conversation == "c") {
+		if on != (len(got) == 1 && got[0].Kind == model.EffectEnd && got[0].Conversation == "c") {
 			t.Errorf("auto end %v: got effects %v", on, got)
 		}
 	}
@@ -95,7 +96,7 @@ func TestUnobservedAttemptsAllocateNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := h.monitors["q"].attempts.of(&fakeReader{}, 1, nil)
-	u := &broker.Unit{Messages: make([]broker.Message, 1)}
+	u := &model.Unit{Messages: make([]broker.Message, 1)}
 	ctx := context.Background()
 	if got := testing.AllocsPerRun(100, func() { run(ctx, 0, u) }); got != 0 {
 		t.Errorf("allocations of an attempt without observer: got %v, want 0", got)
@@ -124,7 +125,7 @@ func (o *spyObserver) Attempt(a *Attempt) AttemptSpan {
 	o.say("attempt %d", a.Number)
 	return &spySpan{o: o, tp: fmt.Sprint("tp-", a.Number)}
 }
-func (o *spyObserver) Died(d *broker.DeadAttempt)       { o.say("died %s", d.Message.MessageID) }
+func (o *spyObserver) Died(d *model.DeadAttempt)        { o.say("died %s", d.Message.MessageID) }
 func (o *spyObserver) LeaseLost(_, _ string, units int) { o.say("lease lost %d", units) }
 
 type spySpan struct {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // endless is a broker that always has work, for the cost of the host alone.
@@ -18,16 +19,16 @@ type endless struct {
 	done  chan struct{}
 }
 
-func (e *endless) OpenReader(_ context.Context, _ string, opt broker.ReaderOptions) (broker.Reader, error) {
+func (e *endless) OpenReader(_ context.Context, _ string, opt model.ReaderOptions) (model.Reader, error) {
 	r := &endlessReader{e: e, slots: opt.Slots}
-	r.units = make([]broker.Unit, opt.Slots*windowMax*2)
+	r.units = make([]model.Unit, opt.Slots*windowMax*2)
 	r.messages = make([]broker.Message, 1)
 	return r, nil
 }
 
 func (e *endless) NewHandle(string) (string, error) { return "", nil }
 
-func (e *endless) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
+func (e *endless) CheckEffect(context.Context, *model.Unit, *model.Effect) error { return nil }
 
 func (e *endless) Namespace() string { return "" }
 
@@ -42,11 +43,11 @@ type endlessReader struct {
 
 	e        *endless
 	slots    int
-	units    []broker.Unit
+	units    []model.Unit
 	next     int
 	messages []broker.Message
-	results  []broker.SettleResult
-	handed   []*broker.Unit
+	results  []model.SettleResult
+	handed   []*model.Unit
 }
 
 func (r *endlessReader) Name() string                { return "r" }
@@ -54,30 +55,30 @@ func (r *endlessReader) Slots() int                  { return r.slots }
 func (r *endlessReader) Renew(context.Context) error { return nil }
 func (r *endlessReader) Close(context.Context) error { return nil }
 
-func (r *endlessReader) ShareSlots(context.Context, int, int) (broker.SlotShare, error) {
-	return broker.SlotShare{Target: r.slots, Granted: r.slots}, nil
+func (r *endlessReader) ShareSlots(context.Context, int, int) (model.SlotShare, error) {
+	return model.SlotShare{Target: r.slots, Granted: r.slots}, nil
 }
 
-func (r *endlessReader) Turn(_ context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+func (r *endlessReader) Turn(_ context.Context, req model.TurnRequest) (model.TurnReply, error) {
 	r.e.turns.Add(1)
 	r.results, r.handed = r.results[:0], r.handed[:0]
 	for i := range req.Settle {
-		r.results = append(r.results, broker.SettleResult{Unit: req.Settle[i].Unit})
+		r.results = append(r.results, model.SettleResult{Unit: req.Settle[i].Unit})
 	}
 	if n := int64(len(req.Settle)); n > 0 && r.e.left.Add(-n) <= 0 {
 		select {
 		case r.e.done <- struct{}{}:
 		default:
 		}
-		return broker.TurnReply{Results: r.results}, nil
+		return model.TurnReply{Results: r.results}, nil
 	}
 	for _, slot := range req.Free {
 		u := &r.units[r.next%len(r.units)]
 		r.next++
-		*u = broker.Unit{Slot: slot, Messages: r.messages}
+		*u = model.Unit{Slot: slot, Messages: r.messages}
 		r.handed = append(r.handed, u)
 	}
-	return broker.TurnReply{Results: r.results, Units: r.handed, Waiting: 1}, nil
+	return model.TurnReply{Results: r.results, Units: r.handed, Waiting: 1}, nil
 }
 
 type noop struct{}

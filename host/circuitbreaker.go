@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // How long a circuit breaker stays open. Each pause in a row is twice the one before.
@@ -64,7 +64,7 @@ func (b *circuitBreaker) attemptEnded(res *Result, before int64) {
 	switch {
 	case res.Fault != nil:
 		b.trip(res.Fault, before)
-	case before != 0 && res.Settlement.Verdict != broker.VerdictRelease:
+	case before != 0 && res.Settlement.Verdict != model.VerdictRelease:
 		b.close(before)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // sick is a plugin whose attempts have a fault until it is healed.
@@ -30,7 +30,7 @@ func (s *sick) heal() { s.fault.Store(nil) }
 func (s *sick) Run(context.Context, *Invocation) Result {
 	if f := s.fault.Load(); f != nil {
 		s.tries.Add(1)
-		return Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}, Fault: *f}
+		return Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: *f}
 	}
 	s.ran.Add(1)
 	return Result{}
@@ -68,7 +68,7 @@ func TestAPluginThatDoesNotStartCountsNothing(t *testing.T) {
 		if got := fmt.Sprint(b.done("q")); got != "[1 2 3]" {
 			t.Errorf("handled %s", got)
 		}
-		if i := r.info("q"); i.Fault != "" || i.LastError != "" || i.Settled[broker.RolledBack]+i.Settled[broker.QueueTurned] != 0 {
+		if i := r.info("q"); i.Fault != "" || i.LastError != "" || i.Settled[model.RolledBack]+i.Settled[model.QueueTurned] != 0 {
 			t.Errorf("afterwards the monitor says %q, last error %q, settled %v", i.Fault, i.LastError, i.Settled)
 		}
 		if n := r.log.count("the plugin recovered and handles messages again"); n != 1 {
@@ -179,7 +179,7 @@ func TestAnAttemptFromBeforeTheBreakerOpenedDoesNotCloseIt(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 				return Result{}
 			}
-			return Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}, Fault: ErrNotStarted}
+			return Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: ErrNotStarted}
 		}}
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 2}))
 		b.send("q", "", 2)
@@ -207,7 +207,7 @@ func TestAnIdleReaderNeverOutlivesItsLease(t *testing.T) {
 		b := newFakeBroker("q")
 		r := start(t, b, func(c *Config) {
 			one(PluginConfig{Runner: &fakeRunner{}, MaxReaders: 4})(c)
-			c.Lease = broker.MinLease
+			c.Lease = model.MinLease
 		})
 		for gap := 300 * time.Millisecond; gap < 1500*time.Millisecond; gap += 50 * time.Millisecond {
 			b.send("q", "", 10)

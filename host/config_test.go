@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestConfigNamesEveryProblem(t *testing.T) {
@@ -37,7 +37,7 @@ func TestALeaseOutsideItsRangeIsRefused(t *testing.T) {
 	if _, err := New(Config{Readers: newFakeBroker(), Waker: newFakeBroker(), Lease: 10 * time.Minute}); err != nil {
 		t.Errorf("a long lease: %v", err)
 	}
-	for _, lease := range []time.Duration{-1, time.Millisecond, broker.MinLease - 1} {
+	for _, lease := range []time.Duration{-1, time.Millisecond, model.MinLease - 1} {
 		_, err := New(Config{Readers: newFakeBroker(), Waker: newFakeBroker(), Lease: lease})
 		if !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), "at least 1s") {
 			t.Errorf("%v: got %v", lease, err)

@@ -5,11 +5,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-// consequences is the number of broker.Consequence values.
-const consequences = int(broker.Postponed) + 1
+// consequences is the number of model.Consequence values.
+const consequences = int(model.Postponed) + 1
 
 // counters is what a monitor counts. Safe for concurrent use.
 type counters struct {
@@ -19,15 +19,15 @@ type counters struct {
 	settled [consequences]atomic.Int64
 }
 
-// addSettled counts each message of a unit by what became of it. retried is as in broker.SettleResult.
-func (c *counters) addSettled(s *broker.Settlement, consequence, retried broker.Consequence) {
+// addSettled counts each message of a unit by what became of it. retried is as in model.SettleResult.
+func (c *counters) addSettled(s *model.Settlement, consequence, retried model.Consequence) {
 	rest := int64(len(s.Unit.Messages))
-	for _, e := range broker.OwnFailures(s) {
+	for _, e := range model.OwnFailures(s) {
 		own := consequence
-		if own == broker.Committed && e.Kind == broker.EffectRetry {
-			own = cmp.Or(retried, broker.RolledBack)
-		} else if own == broker.Committed {
-			own = broker.DeadLettered
+		if own == model.Committed && e.Kind == model.EffectRetry {
+			own = cmp.Or(retried, model.RolledBack)
+		} else if own == model.Committed {
+			own = model.DeadLettered
 		}
 		c.settled[own].Add(1)
 		rest--
@@ -75,8 +75,8 @@ type MonitorInfo struct {
 	LeaseLosses    int64
 	Turns          int64
 	EmptyTurns     int64
-	Units          int64                        // units delivered
-	Settled        map[broker.Consequence]int64 // settled messages by consequence; every consequence is present
+	Units          int64                       // units delivered
+	Settled        map[model.Consequence]int64 // settled messages by consequence; every consequence is present
 
 	Fault         string    // why the plugin cannot handle messages; "" if it can, or has not run yet
 	RetryAt       time.Time // when the plugin is retried after a fault; zero: no fault

@@ -3,7 +3,7 @@ package host
 import (
 	"context"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -22,7 +22,7 @@ type Database interface {
 type Transaction interface {
 	SQL
 	// Unit returns the messages that the handler gets: those that no earlier transaction has handled.
-	Unit() *broker.Unit
+	Unit() *model.Unit
 	// Handled extends the handler's result to the whole unit, and turns it into a failure if a statement failed.
 	Handled(res *Result)
 	// End commits if the verdict is VerdictCommit, and otherwise rolls back. If the commit fails, it changes the verdict.
@@ -57,7 +57,7 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, own *attempt
 	asked := res.Settlement // as a trial has counted it
 	asked.Unit = unit
 	tx.Handled(res)
-	if asked.Verdict == broker.VerdictCommit && res.Settlement.Verdict == broker.VerdictRollback {
+	if asked.Verdict == model.VerdictCommit && res.Settlement.Verdict == model.VerdictRollback {
 		p.commitRejected(&asked)
 	}
 	return tx
@@ -67,11 +67,11 @@ func (a *attempts) runInTransaction(ctx context.Context, p *plugin, own *attempt
 func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction, res *Result, span AttemptSpan) {
 	asked := res.Settlement
 	tx.End(ctx, res)
-	if asked.Verdict != broker.VerdictCommit || res.Settlement.Verdict == broker.VerdictCommit {
+	if asked.Verdict != model.VerdictCommit || res.Settlement.Verdict == model.VerdictCommit {
 		return
 	}
 	res.Settlement.MaxPostponement, res.Settlement.Ran = a.outages.maxPostponement, nil // the Ran of a commit lacks the step
-	if res.Settlement.Verdict == broker.VerdictRollback {
+	if res.Settlement.Verdict == model.VerdictRollback {
 		p.commitRejected(&asked)
 	}
 	if revised, ok := span.(Revised); ok {

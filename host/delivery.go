@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // batchWindow is how long the loop waits, once there is something to settle, for units that should end soon.
@@ -22,11 +23,11 @@ const renewShare = 0.4
 // errLeaseOver is the cause with which attempts are cancelled when their reader loses its lease.
 var errLeaseOver = fmt.Errorf("host: the reader's lease ended: %w", broker.ErrLockLost)
 
-// delivery runs one open broker.Reader: it settles what finished and receives what comes next. decide says what it does, and
+// delivery runs one open model.Reader: it settles what finished and receives what comes next. decide says what it does, and
 // delivery does it. It never waits for a slow unit: everything else is settled and received without that one.
 type delivery struct {
 	deliverySetup
-	rd     broker.Reader
+	rd     model.Reader
 	slots  *slots
 	owner  loopOwner
 	guests context.Context // context of the running attempts; cancelling it interrupts them
@@ -43,17 +44,17 @@ type delivery struct {
 	stalled  bool         // the lease had expired before the failing call began, so the host stalled and no outage is to blame
 	ended    chan outcome // capacity 1
 
-	req  broker.TurnRequest
+	req  model.TurnRequest
 	sent []finished // what req settles
 }
 
-// outcome is how a reader's session (one open broker.Reader) ended.
+// outcome is how a reader's session (one open model.Reader) ended.
 type outcome struct {
 	end ending
 	err error
 }
 
-func newDelivery(setup deliverySetup, rd broker.Reader) *delivery {
+func newDelivery(setup deliverySetup, rd model.Reader) *delivery {
 	now := time.Now()
 	d := &delivery{deliverySetup: setup, rd: rd, widest: windowUsual, timer: time.NewTimer(time.Hour), ended: make(chan outcome, 1)}
 	d.state.mayHaveMore = true
@@ -63,7 +64,7 @@ func newDelivery(setup deliverySetup, rd broker.Reader) *delivery {
 	d.state.shareAt = now.Add(shareInterval)
 	most := max(rd.Slots(), d.control.wantedSlots)
 	run := d.attemptsOf(rd, most, d.control.retired)
-	d.slots = newSlots(d.tasks, most, d.latency, func(slot int, u *broker.Unit) finished { return run(d.guests, slot, u) })
+	d.slots = newSlots(d.tasks, most, d.latency, func(slot int, u *model.Unit) finished { return run(d.guests, slot, u) })
 	d.slots.setOpen(rd.Slots())
 	d.owner.timer = time.AfterFunc(time.Hour, d.takeOver)
 	return d

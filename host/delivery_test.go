@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestASlowUnitDelaysNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			if inv.Unit.Messages[0].SequenceNumber%50 == 1 {
 				return sleeps(20*time.Second)(ctx, inv)
 			}
@@ -36,7 +37,7 @@ func TestWindowFollowsTheSpeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
 		var takes atomic.Int64
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			return sleeps(time.Duration(takes.Load()))(ctx, inv)
 		}}
 		r := start(t, b, one(PluginConfig{Runner: f, MaxReaders: 4}))
@@ -112,18 +113,18 @@ func TestOrderOfAGroupSurvivesEverything(t *testing.T) {
 		var mu sync.Mutex
 		seen := make(map[string][]int64)
 		n := 0
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			mu.Lock()
 			n++
 			fails, takes := n%13 == 0, time.Duration(n%5)*100*time.Microsecond
 			mu.Unlock()
 			if !sleep(ctx, takes) || fails {
-				return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonTrap}
+				return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonTrap}
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			seen[inv.Unit.Group] = append(seen[inv.Unit.Group], inv.Unit.Messages[0].SequenceNumber)
-			return broker.Settlement{}
+			return model.Settlement{}
 		}}
 		hosts := make([]*running, 2)
 		for i := range hosts {

@@ -4,16 +4,16 @@ import (
 	"context"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-// deliverySetup is all that a delivery is given besides its broker.Reader.
+// deliverySetup is all that a delivery is given besides its model.Reader.
 type deliverySetup struct {
 	control *readerControl
 	events  readerEvents
 	reports deliveryReports
 	// attemptsOf returns the function that runs the units of rd, in up to so many slots. retired is closed when rd stops receiving.
-	attemptsOf func(rd broker.Reader, slots int, retired <-chan struct{}) runUnit
+	attemptsOf func(rd model.Reader, slots int, retired <-chan struct{}) runUnit
 
 	pace               *pace
 	latency            *latencyEstimate
@@ -28,16 +28,16 @@ type deliverySetup struct {
 }
 
 // runUnit makes the attempt at a unit, and at those of its run. ctx interrupts it.
-type runUnit func(ctx context.Context, slot int, u *broker.Unit) finished
+type runUnit func(ctx context.Context, slot int, u *model.Unit) finished
 
 // deliveryReports gets what became of a delivery's calls and attempts.
 type deliveryReports interface {
 	// turned reports a turn between start and end, which settled sent.
-	turned(rd broker.Reader, sent []finished, reply *broker.TurnReply, start, end time.Time)
+	turned(rd model.Reader, sent []finished, reply *model.TurnReply, start, end time.Time)
 	// foundEmpty reports the first turn in a row that received nothing.
 	foundEmpty(at time.Time)
 	// abandoned reports the units that a delivery had not settled when it ended. stalled says that this host let the lease expire.
-	abandoned(rd broker.Reader, left []finished, leaseOver, stalled bool)
+	abandoned(rd model.Reader, left []finished, leaseOver, stalled bool)
 }
 
 // ending says why a session ended.

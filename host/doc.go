@@ -20,7 +20,7 @@
 //	maintenance  has the broker do what is due, about once a second    one a host
 //	restorer     recreates entities lost in a flush                    one a host
 //	heartbeat    publishes the queue monitors, once a second           one a host
-//	reader       opens a broker.Reader, again after an error           up to two a queue, none while it is idle
+//	reader       opens a model.Reader, again after an error           up to two a queue, none while it is idle
 //	delivery     settles what finished and receives what comes next    the inside of a reader
 //	worker       runs the units of slots                               as few as keep up with a reader's slots
 //

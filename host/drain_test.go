@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestDrainWhileIdleIsImmediate(t *testing.T) {
@@ -31,7 +31,7 @@ func TestDrainFinishesWhatRunsAndReleasesTheRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
 		var order []int64
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			order = append(order, inv.Unit.Messages[0].SequenceNumber)
 			return sleeps(1500*time.Millisecond)(ctx, inv)
 		}}
@@ -56,7 +56,7 @@ func TestDrainFinishesWhatRunsAndReleasesTheRest(t *testing.T) {
 		if fmt.Sprint(order) != "[1 2 3 4]" {
 			t.Errorf("runs: got %v, want each once", order)
 		}
-		for _, c := range []broker.Consequence{broker.RolledBack, broker.DeadLettered} {
+		for _, c := range []model.Consequence{model.RolledBack, model.DeadLettered} {
 			if got := r.info("q").Settled[c]; got != 0 {
 				t.Errorf("consequence %d: got %d, want 0", c, got)
 			}
@@ -94,9 +94,9 @@ func TestDrainAbandonsWhatCannotBeCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q", "other")
 		stuck := make(chan struct{})
-		f := &fakeRunner{handle: func(_ context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(_ context.Context, inv *Invocation) model.Settlement {
 			<-stuck
-			return broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}
+			return model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}
 		}}
 		r := start(t, b, func(c *Config) {
 			c.Plugins = []PluginConfig{{Name: "deaf", Queue: "q", Runner: f}, {Name: "good", Queue: "other", Runner: &fakeRunner{}}}

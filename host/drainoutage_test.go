@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -45,7 +46,7 @@ func TestDrainCommitsOnceRedisAcceptsWrites(t *testing.T) {
 	<-r.host.life.calls.Done() // the outage outlasts the calls that have nothing at stake
 	requireReplicas(t, server, "0")
 	r.halt()
-	if r.info("q").Settled[broker.Committed] != 1 || r.log.count("host has drained") != 1 {
+	if r.info("q").Settled[model.Committed] != 1 || r.log.count("host has drained") != 1 {
 		t.Errorf("the attempt was not committed:\n%s", &r.log.buf)
 	}
 }

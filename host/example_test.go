@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // greeter is a Runner in Go. guest.Load makes one of a WebAssembly module.
@@ -15,7 +16,7 @@ type greeter struct{ greeted chan<- string }
 
 func (g greeter) Run(_ context.Context, attempt *host.Invocation) host.Result {
 	g.greeted <- fmt.Sprintf("Hello, %s!", attempt.Unit.Messages[0].Body)
-	return host.Result{Settlement: broker.Settlement{Unit: attempt.Unit, Verdict: broker.VerdictCommit}}
+	return host.Result{Settlement: model.Settlement{Unit: attempt.Unit, Verdict: model.VerdictCommit}}
 }
 
 func (g greeter) Digest() string { return "" }

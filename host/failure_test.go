@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestLongHandlersKeepTheirLease(t *testing.T) {
@@ -31,14 +32,14 @@ func TestLostLeaseStopsGuestsAndReopens(t *testing.T) {
 		b := newFakeBroker("q")
 		var cause error
 		first := true
-		f := &fakeRunner{handle: func(ctx context.Context, _ *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, _ *Invocation) model.Settlement {
 			if !first {
-				return broker.Settlement{}
+				return model.Settlement{}
 			}
 			first = false
 			<-ctx.Done()
 			cause = context.Cause(ctx)
-			return broker.Settlement{} // it believes it has succeeded
+			return model.Settlement{} // it believes it has succeeded
 		}}
 		o := &spyObserver{}
 		r := start(t, b, func(c *Config) {
@@ -55,7 +56,7 @@ func TestLostLeaseStopsGuestsAndReopens(t *testing.T) {
 			return nil
 		}
 		b.mu.Unlock()
-		time.Sleep(3 * broker.DefaultLease)
+		time.Sleep(3 * model.DefaultLease)
 		b.mu.Lock()
 		b.fail = nil
 		b.mu.Unlock()

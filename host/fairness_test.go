@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -23,7 +24,7 @@ func (h countingHandler) Run(_ context.Context, attempt *host.Invocation) host.R
 	if n := h.starts.Add(1); attempt.Unit.Messages[0].Properties["tenant"] == "quiet" {
 		h.quiet <- n
 	}
-	return host.Result{Settlement: broker.Settlement{Unit: attempt.Unit, Verdict: broker.VerdictCommit}}
+	return host.Result{Settlement: model.Settlement{Unit: attempt.Unit, Verdict: model.VerdictCommit}}
 }
 
 // BenchmarkQuietTenant reports the most handler starts that came between the send of a quiet tenant's message and its own start, while a host

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fakeBroker is a broker in memory for what Redis cannot do in a test: fail a chosen call, lose a wake-up, and let an hour pass in no time. It
@@ -26,7 +27,7 @@ type fakeBroker struct {
 	faults   []string
 	fail     func(op, queue string) error // before the call has any effect
 	rtt      time.Duration                // each call takes this long
-	dead     []broker.DeadAttempt
+	dead     []model.DeadAttempt
 	promoted []string // queues that the next pass of housekeeping names as ready
 	keepNext time.Time
 	deaf     bool // wake-ups are lost
@@ -127,7 +128,7 @@ func (b *fakeBroker) begin(op, queue string) error {
 	return nil
 }
 
-func (b *fakeBroker) OpenReader(_ context.Context, queue string, opt broker.ReaderOptions) (broker.Reader, error) {
+func (b *fakeBroker) OpenReader(_ context.Context, queue string, opt model.ReaderOptions) (model.Reader, error) {
 	if err := b.begin("open", queue); err != nil {
 		return nil, err
 	}
@@ -158,7 +159,7 @@ func (b *fakeBroker) OpenReader(_ context.Context, queue string, opt broker.Read
 
 func (b *fakeBroker) NewHandle(string) (string, error) { return "", errors.New("not used here") }
 
-func (b *fakeBroker) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
+func (b *fakeBroker) CheckEffect(context.Context, *model.Unit, *model.Effect) error { return nil }
 
 func (b *fakeBroker) Wakes(ctx context.Context, wake func(string)) error {
 	if err := b.begin("wakes", ""); err != nil {
@@ -175,12 +176,12 @@ func (b *fakeBroker) Wakes(ctx context.Context, wake func(string)) error {
 }
 
 // Maintain reaps the readers whose lease has ended.
-func (b *fakeBroker) Maintain(context.Context) (broker.MaintenanceReport, error) {
+func (b *fakeBroker) Maintain(context.Context) (model.MaintenanceReport, error) {
 	if err := b.begin("keep", ""); err != nil {
-		return broker.MaintenanceReport{}, err
+		return model.MaintenanceReport{}, err
 	}
 	defer b.mu.Unlock()
-	rep := broker.MaintenanceReport{Next: b.keepNext, DeadReaders: b.dead, Ready: b.promoted}
+	rep := model.MaintenanceReport{Next: b.keepNext, DeadReaders: b.dead, Ready: b.promoted}
 	b.dead, b.promoted = nil, nil
 	for _, q := range b.queues {
 		for _, r := range q.readers {
@@ -189,7 +190,7 @@ func (b *fakeBroker) Maintain(context.Context) (broker.MaintenanceReport, error)
 			}
 			for _, u := range r.held {
 				u.m.msg.DeliveryCount++
-				rep.DeadReaders = append(rep.DeadReaders, broker.DeadAttempt{Queue: q.name, Reader: r.name, Message: u.m.msg})
+				rep.DeadReaders = append(rep.DeadReaders, model.DeadAttempt{Queue: q.name, Reader: r.name, Message: u.m.msg})
 			}
 			r.giveBack()
 			delete(q.readers, r.name)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fakeReader is a reader of a fakeBroker.
@@ -24,31 +25,31 @@ type fakeReader struct {
 }
 
 // plainReader is the part of a reader whose queue has no limits, no fairness and no memory share.
-type plainReader struct{ broker.MemoryShare }
+type plainReader struct{ model.MemoryShare }
 
-func (plainReader) HasMemoryShare() bool                                { return false }
-func (plainReader) IsLastAttempt(context.Context, *broker.Unit) bool    { return false }
-func (plainReader) FairKey(context.Context, *broker.Unit) string        { return "" }
-func (plainReader) EndBackoffs(context.Context, []broker.Backoff) error { return nil }
+func (plainReader) HasMemoryShare() bool                               { return false }
+func (plainReader) IsLastAttempt(context.Context, *model.Unit) bool    { return false }
+func (plainReader) FairKey(context.Context, *model.Unit) string        { return "" }
+func (plainReader) EndBackoffs(context.Context, []model.Backoff) error { return nil }
 
 // fakeUnit is a unit that a reader holds.
 type fakeUnit struct {
-	unit *broker.Unit
+	unit *model.Unit
 	m    *fakeMessage
 }
 
 func (r *fakeReader) Name() string { return r.name }
 func (r *fakeReader) Slots() int   { return r.slots }
 
-func (r *fakeReader) ShareSlots(context.Context, int, int) (broker.SlotShare, error) {
-	return broker.SlotShare{Target: r.slots, Granted: r.slots}, nil
+func (r *fakeReader) ShareSlots(context.Context, int, int) (model.SlotShare, error) {
+	return model.SlotShare{Target: r.slots, Granted: r.slots}, nil
 }
 
 func (r *fakeReader) fenced() bool {
 	return r.closed || r.q.readers[r.name] != r || !time.Now().Before(r.until)
 }
 
-func (r *fakeReader) Turn(_ context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+func (r *fakeReader) Turn(_ context.Context, req model.TurnRequest) (model.TurnReply, error) {
 	r.b.mu.Lock()
 	if r.inCall {
 		r.b.fault("%s: two turns at once", r.name)
@@ -59,15 +60,15 @@ func (r *fakeReader) Turn(_ context.Context, req broker.TurnRequest) (broker.Tur
 		r.b.mu.Lock()
 		defer r.b.mu.Unlock()
 		r.inCall = false
-		return broker.TurnReply{}, err
+		return model.TurnReply{}, err
 	}
 	defer r.b.mu.Unlock()
 	r.inCall = false
 	if r.fenced() {
-		return broker.TurnReply{}, broker.ErrLockLost.With("reader %s", r.name)
+		return model.TurnReply{}, broker.ErrLockLost.With("reader %s", r.name)
 	}
 	r.until = time.Now().Add(r.lease)
-	reply := broker.TurnReply{Now: time.Now()}
+	reply := model.TurnReply{Now: time.Now()}
 	for i := range req.Settle {
 		reply.Results = append(reply.Results, r.settle(&req.Settle[i]))
 	}
@@ -80,7 +81,7 @@ func (r *fakeReader) Turn(_ context.Context, req broker.TurnRequest) (broker.Tur
 }
 
 // checkFree checks what a host may offer: no slot beyond its window, empty slots first and once each.
-func (r *fakeReader) checkFree(req *broker.TurnRequest) {
+func (r *fakeReader) checkFree(req *model.TurnRequest) {
 	held := make(map[int]int)
 	for _, u := range r.held {
 		held[u.unit.Slot]++
@@ -105,7 +106,7 @@ func (r *fakeReader) checkFree(req *broker.TurnRequest) {
 	}
 }
 
-func (r *fakeReader) receive(req *broker.TurnRequest, reply *broker.TurnReply) {
+func (r *fakeReader) receive(req *model.TurnRequest, reply *model.TurnReply) {
 	pure := len(req.Free) == req.Empty
 	next := 0
 	for _, slot := range req.Free {
@@ -132,12 +133,12 @@ func (r *fakeReader) receive(req *broker.TurnRequest, reply *broker.TurnReply) {
 	}
 }
 
-func (r *fakeReader) hand(m *fakeMessage, slot int, reply *broker.TurnReply) {
+func (r *fakeReader) hand(m *fakeMessage, slot int, reply *model.TurnReply) {
 	if m.group != "" {
 		r.q.groups[m.group] = r.name
 	}
 	r.b.units++
-	u := &broker.Unit{ID: r.b.units, Slot: slot, Group: m.group, Messages: []broker.Message{m.msg}}
+	u := &model.Unit{ID: r.b.units, Slot: slot, Group: m.group, Messages: []broker.Message{m.msg}}
 	for _, o := range r.held {
 		if o.unit.Slot == slot && o.m.uncertain {
 			r.b.fault("%s: slot %d holds an uncertain unit and was offered for another", r.name, slot)
@@ -147,26 +148,26 @@ func (r *fakeReader) hand(m *fakeMessage, slot int, reply *broker.TurnReply) {
 	reply.Units = append(reply.Units, u)
 }
 
-func (r *fakeReader) settle(s *broker.Settlement) broker.SettleResult {
+func (r *fakeReader) settle(s *model.Settlement) model.SettleResult {
 	u := r.held[s.Unit.ID]
 	if u == nil {
-		return broker.SettleResult{Unit: s.Unit, Consequence: broker.Lost, Err: broker.ErrLockLost}
+		return model.SettleResult{Unit: s.Unit, Consequence: model.Lost, Err: broker.ErrLockLost}
 	}
 	delete(r.held, s.Unit.ID)
 	delete(r.q.groups, u.m.group)
-	res := broker.SettleResult{Unit: s.Unit}
+	res := model.SettleResult{Unit: s.Unit}
 	switch s.Verdict {
-	case broker.VerdictCommit:
+	case model.VerdictCommit:
 		r.q.done = append(r.q.done, u.m.msg.SequenceNumber)
-		res.Consequence = broker.Committed
-	case broker.VerdictRollback:
+		res.Consequence = model.Committed
+	case model.VerdictRollback:
 		u.m.msg.DeliveryCount++
-		res.Consequence = broker.RolledBack
+		res.Consequence = model.RolledBack
 		r.back(u.m)
-	case broker.VerdictDeadLetter:
-		res.Consequence = broker.DeadLettered
-	case broker.VerdictRelease:
-		res.Consequence = broker.Released
+	case model.VerdictDeadLetter:
+		res.Consequence = model.DeadLettered
+	case model.VerdictRelease:
+		res.Consequence = model.Released
 		r.back(u.m)
 	}
 	return res

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 )
 
 // HeartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.
@@ -25,8 +25,8 @@ const (
 
 // HostRegistry stores a host's heartbeat, and its samples of the traffic history.
 type HostRegistry interface {
-	broker.Hosts
-	broker.History
+	model.Hosts
+	model.History
 }
 
 // heartbeat publishes the host's queue monitors, which is how operators and the in-use guards know that it exists.
@@ -34,13 +34,13 @@ type heartbeat struct {
 	hosts     HostRegistry // nil if nothing is published
 	name      string
 	monitors  func() []MonitorInfo
-	amend     func(*broker.MonitorReport) // Config.Report
+	amend     func(*model.MonitorReport) // Config.Report
 	log       *slog.Logger
 	requested chan struct{} // capacity 1
 
-	mu         sync.Mutex                      // guards the fields below
-	published  map[string]broker.MonitorReport // by queue
-	listed     map[string]time.Time            // the queues that the broker may list for this host, and since when it should not
+	mu         sync.Mutex                     // guards the fields below
+	published  map[string]model.MonitorReport // by queue
+	listed     map[string]time.Time           // the queues that the broker may list for this host, and since when it should not
 	lastResync time.Time
 	lastSent   time.Time
 	failing    bool // the last attempt failed and was logged
@@ -90,7 +90,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	resync := now.Sub(b.lastResync) >= heartbeatResync
-	r := broker.HostReport{Name: b.name}
+	r := model.HostReport{Name: b.name}
 	monitors, removed := b.monitors(), maps.Clone(b.listed)
 	for _, info := range monitors {
 		b.listed[info.Queue] = time.Time{}
@@ -117,7 +117,7 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 		return
 	}
 	if resync {
-		b.published, b.lastResync = make(map[string]broker.MonitorReport, len(r.Monitors)), now
+		b.published, b.lastResync = make(map[string]model.MonitorReport, len(r.Monitors)), now
 	}
 	for _, m := range r.Monitors {
 		b.published[m.Queue] = m
@@ -133,15 +133,15 @@ func (b *heartbeat) publish(ctx context.Context, now time.Time) {
 	b.failing, b.lastSent = false, now
 }
 
-func newMonitorReport(i *MonitorInfo) broker.MonitorReport {
+func newMonitorReport(i *MonitorInfo) model.MonitorReport {
 	s := i.Settled
-	m := broker.MonitorReport{
+	m := model.MonitorReport{
 		Queue: i.Queue, Plugin: i.Plugin, Digest: i.Digest, State: string(i.State), Off: i.Off, Paused: i.Paused, MaxReaders: i.MaxReaders,
 		Readers: i.Readers, Slots: i.Slots, Running: i.Running, Waiting: i.Waiting,
 		ReadersStarted: i.ReadersStarted, ReadersStopped: i.ReadersStopped, LimitReached: i.LimitReached, Errors: i.Errors,
-		LeaseLosses: i.LeaseLosses, Units: i.Units, Committed: s[broker.Committed],
-		RolledBack:   s[broker.RolledBack] + s[broker.QueueTurned] + s[broker.Refused],
-		DeadLettered: s[broker.DeadLettered], Lost: s[broker.Lost], Postponed: s[broker.Postponed],
+		LeaseLosses: i.LeaseLosses, Units: i.Units, Committed: s[model.Committed],
+		RolledBack:   s[model.RolledBack] + s[model.QueueTurned] + s[model.Refused],
+		DeadLettered: s[model.DeadLettered], Lost: s[model.Lost], Postponed: s[model.Postponed],
 		Recess: i.Fault, RecessEnds: i.RetryAt, LastError: i.LastError, LastActivated: i.LastActivated, LastEmpty: i.LastEmpty,
 		Instances: i.Idle + i.Busy, WaitsFor: i.waitsFor, FetchError: i.fetchError,
 	}

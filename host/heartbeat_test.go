@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -17,7 +17,7 @@ func TestAnIdleHostIsListedUntilItStops(t *testing.T) {
 		h, err := New(Config{
 			Readers: e.Broker, Waker: e.Broker, Hosts: e.Broker, Name: "embedded", Log: slog.New(slog.DiscardHandler),
 			Plugins: []PluginConfig{{Name: "p", Queue: "q", Runner: idleRunner{}}},
-			Report:  func(m *broker.MonitorReport) { m.Capabilities = "state" },
+			Report:  func(m *model.MonitorReport) { m.Capabilities = "state" },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -53,7 +53,7 @@ type recordedHosts struct {
 	err      error
 }
 
-func (r *recordedHosts) PublishHost(_ context.Context, h broker.HostReport, _ time.Duration) error {
+func (r *recordedHosts) PublishHost(_ context.Context, h model.HostReport, _ time.Duration) error {
 	r.sizes = append(r.sizes, len(h.Monitors))
 	r.removals += len(h.Removed)
 	return r.err

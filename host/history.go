@@ -5,11 +5,11 @@ import (
 	"log/slog"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // recordHistory competes with the other hosts for each sample of the traffic history, until ctx ends.
-func recordHistory(ctx context.Context, history broker.History, log *slog.Logger) {
+func recordHistory(ctx context.Context, history model.History, log *slog.Logger) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // spareInstances is a Runner that notes how many instances it was told to keep.
@@ -69,7 +69,7 @@ func TestNoInstanceIsClosedWhileAHandlerRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
 		f := &spareInstances{}
-		f.handle = func(ctx context.Context, inv *Invocation) broker.Settlement { return sleeps(time.Hour)(ctx, inv) }
+		f.handle = func(ctx context.Context, inv *Invocation) model.Settlement { return sleeps(time.Hour)(ctx, inv) }
 		start(t, b, func(c *Config) {
 			one(PluginConfig{Runner: f})(c)
 			c.Drain = -1

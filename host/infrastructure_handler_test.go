@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // handler handles all queues: it answers dialogs, sends on what is plain, and asks the broker about what it stages as a guest does.
@@ -21,12 +22,12 @@ func (h handler) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	body := string(m.Body)
 	h.s.attempt(inv.Queue, body, m)
 	res := host.Result{}
-	var e *broker.Effect
+	var e *model.Effect
 	switch {
 	case inv.Queue == "work" && m.Kind == broker.KindApp:
-		e = &broker.Effect{Kind: broker.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Body: []byte("re " + body)}}
+		e = &model.Effect{Kind: model.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Body: []byte("re " + body)}}
 	case inv.Queue == "plain":
-		e = &broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: []byte("out " + body)}}
+		e = &model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: []byte("out " + body)}}
 	}
 	if h.s.call.lease != 0 && body == "m1" {
 		<-time.After(h.s.call.lease * 2 / 3) // so long that the lease must be renewed
@@ -35,12 +36,12 @@ func (h handler) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		res.Fault = err
 	}
 	if e != nil {
-		if err := inv.Effects.CheckEffect(ctx, inv.Unit, e); broker.Unanswered(err) {
-			return host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}, Fault: fmt.Errorf("%w: %w", host.ErrNoAnswer, err)}
+		if err := inv.Effects.CheckEffect(ctx, inv.Unit, e); model.Unanswered(err) {
+			return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: fmt.Errorf("%w: %w", host.ErrNoAnswer, err)}
 		} else if err != nil {
-			return host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: err.Error()}}
+			return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: err.Error()}}
 		}
-		res.Settlement.Effects = []broker.Effect{*e}
+		res.Settlement.Effects = []model.Effect{*e}
 	}
 	return res
 }

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -172,7 +173,7 @@ func (s *site) until(what string, cond func() bool) error {
 func (s *site) host() (*host.Host, error) {
 	lease := s.call.lease
 	if lease == 0 {
-		lease = broker.MaxLease
+		lease = model.MaxLease
 	}
 	cfg := host.Config{
 		Readers: s.hosts, Waker: s.hosts, Maintainer: s.hosts, Name: "h", Lease: lease, PollInterval: 300 * time.Millisecond, IdleTimeout: 100 * time.Millisecond,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestTheLoopLeavesWhatTurnsSlow: fast units are run by the loop itself. Whenever one of them takes long, the loop goes on
@@ -16,7 +17,7 @@ func TestTheLoopLeavesWhatTurnsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
 		const every, slow = 100, 20 * time.Second
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			if n := inv.Unit.Messages[0].SequenceNumber; n%every == 0 {
 				return sleeps(slow)(ctx, inv)
 			}
@@ -43,14 +44,14 @@ func TestALostLeaseCutsWhatTheLoopRan(t *testing.T) {
 		b := newFakeBroker("q")
 		var cause error
 		stuck := true
-		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		f := &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			if inv.Unit.Messages[0].SequenceNumber != 201 || !stuck {
 				return sleeps(10*time.Microsecond)(ctx, inv)
 			}
 			stuck = false
 			<-ctx.Done()
 			cause = context.Cause(ctx)
-			return broker.Settlement{}
+			return model.Settlement{}
 		}}
 		r := start(t, b, one(PluginConfig{Runner: f, MaxReaders: 1}))
 		b.send("q", "", 200)
@@ -65,7 +66,7 @@ func TestALostLeaseCutsWhatTheLoopRan(t *testing.T) {
 			return nil
 		}
 		b.mu.Unlock()
-		time.Sleep(3 * broker.DefaultLease)
+		time.Sleep(3 * model.DefaultLease)
 		b.mu.Lock()
 		b.fail = nil
 		b.mu.Unlock()

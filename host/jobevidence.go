@@ -2,6 +2,7 @@ package host
 
 import (
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -13,20 +14,20 @@ type jobEvidence struct {
 
 // jobRecorder is a Recorder that counts the failed jobs of each version.
 type jobRecorder interface {
-	JobFailed(u *broker.Unit, digest string)
+	JobFailed(u *model.Unit, digest string)
 }
 
 // countJob passes the settlement of a job's attempt to the canary's trial and to the plugin's statistics.
-func (r *reporter) countJob(f *finished, consequence broker.Consequence) {
+func (r *reporter) countJob(f *finished, consequence model.Consequence) {
 	s := &f.settlement
-	if s.Verdict == broker.VerdictRelease || !s.Unit.Messages[0].IsJob() || broker.ParsePath(r.queue).Sub != broker.SubNone {
+	if s.Verdict == model.VerdictRelease || !s.Unit.Messages[0].IsJob() || broker.ParsePath(r.queue).Sub != broker.SubNone {
 		return
 	}
 	if f.job.trial != nil {
 		f.job.trial.Settled(f.digest, s, consequence, f.job.report)
 	}
-	commitsFailure := broker.Buries(s) || f.job.report != nil && f.job.report.Outcome == broker.JobFailed
-	hasFailed := consequence == broker.DeadLettered || consequence == broker.Committed && commitsFailure
+	commitsFailure := model.Buries(s) || f.job.report != nil && f.job.report.Outcome == broker.JobFailed
+	hasFailed := consequence == model.DeadLettered || consequence == model.Committed && commitsFailure
 	if recorder, countsJobs := r.recorder.(jobRecorder); hasFailed && countsJobs {
 		recorder.JobFailed(s.Unit, f.digest)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/joboutput"
 	"parley/internal/workflow"
 )
@@ -37,7 +38,7 @@ func (r *runningJobs) openOutput(job *jobAttempt, step string) *attemptOutput {
 	attempt := rand.Text()
 	store := func(ctx context.Context, next broker.JobAppend) error {
 		next.Attempt, next.Step = attempt, step
-		answers, err := r.broker.ReportJobs(ctx, r.queue, []broker.JobReport{{Reader: job.reader(), ID: job.id, Output: &next}})
+		answers, err := r.broker.ReportJobs(ctx, r.queue, []model.JobReport{{Reader: job.reader(), ID: job.id, Output: &next}})
 		if err != nil {
 			return err
 		}
@@ -51,12 +52,12 @@ func (o *attemptOutput) finish(res *Result) {
 	defer o.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
 	defer cancel()
-	commits := res.Settlement.Verdict == broker.VerdictCommit
+	commits := res.Settlement.Verdict == model.VerdictCommit
 	err := o.Close(ctx, broker.JobAppend{Commits: commits, Failed: !commits})
 	if err == nil || !commits {
 		return
 	}
-	res.Settlement = broker.Settlement{Unit: res.Settlement.Unit, Verdict: broker.VerdictRelease}
+	res.Settlement = model.Settlement{Unit: res.Settlement.Unit, Verdict: model.VerdictRelease}
 	if !errors.Is(err, broker.ErrLockLost) {
 		res.Fault = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}

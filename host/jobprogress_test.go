@@ -5,17 +5,17 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // slowHeartbeat holds the report of "old" back until release is closed.
 type slowHeartbeat struct {
-	broker.Jobs
+	model.Jobs
 	release chan struct{}
 	stored  chan string
 }
 
-func (b slowHeartbeat) ReportJobs(_ context.Context, _ string, reports []broker.JobReport) ([]error, error) {
+func (b slowHeartbeat) ReportJobs(_ context.Context, _ string, reports []model.JobReport) ([]error, error) {
 	if string(reports[0].Progress) == "old" {
 		<-b.release
 	}

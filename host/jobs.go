@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -24,7 +25,7 @@ func (inv *Invocation) ReportProgress(progress []byte) error {
 	if !inv.Unit.Messages[0].IsJob() {
 		return broker.ErrNotJobQueue.With("only a job has progress, and this message of %q is none; give the queue the setting jobs: {}", inv.Queue)
 	}
-	if err := broker.CheckJobProgress(progress); err != nil {
+	if err := model.CheckJobProgress(progress); err != nil {
 		return err
 	}
 	if inv.Progress != nil && !inv.Workflow.Replaying() {
@@ -34,13 +35,13 @@ func (inv *Invocation) ReportProgress(progress []byte) error {
 }
 
 // CancelledJob reports whether the attempt that asked for settlement ended because its job was cancelled: it was interrupted, or its commit was rejected.
-func (s Settled) CancelledJob(settlement *broker.Settlement) bool {
-	return s.Consequence == broker.Released && (settlement.JobCancelled || errors.Is(s.Err, broker.ErrJobCancelled))
+func (s Settled) CancelledJob(settlement *model.Settlement) bool {
+	return s.Consequence == model.Released && (settlement.JobCancelled || errors.Is(s.Err, broker.ErrJobCancelled))
 }
 
 // runningJobs are the attempts at jobs of one queue. One call carries the progress of all of them and brings back their cancellations.
 type runningJobs struct {
-	broker broker.Jobs
+	broker model.Jobs
 	queue  string
 	tasks  *taskGroup
 	log    *pluginLog
@@ -89,8 +90,8 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, own *attemptSlot) 
 	if !message.IsJob() {
 		return p.runner.Run(ctx, inv)
 	}
-	cancelled := broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease, JobCancelled: true}
-	if message.Properties[broker.PropertyCancelled] != "" {
+	cancelled := model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease, JobCancelled: true}
+	if message.Properties[model.PropertyCancelled] != "" {
 		return Result{Settlement: cancelled}
 	}
 	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, beforeJobKey{}, ctx))
@@ -107,7 +108,7 @@ func (a *attempts) runHandler(ctx context.Context, p *plugin, own *attemptSlot) 
 	res := a.runJob(ctx, p, inv)
 	inv.Progress, inv.Output = nil, nil
 	a.jobs.ended(job)
-	stepCommits := message.Journal != nil && res.Settlement.Verdict == broker.VerdictCommit // a workflow step that commits is kept despite a cancellation; the undo steps follow it
+	stepCommits := message.Journal != nil && res.Settlement.Verdict == model.VerdictCommit // a workflow step that commits is kept despite a cancellation; the undo steps follow it
 	if errors.Is(context.Cause(ctx), broker.ErrJobCancelled) && !stepCommits {
 		res.Settlement, res.Fault, res.Outage = cancelled, nil, nil
 	}
@@ -171,12 +172,12 @@ func (r *runningJobs) beat() {
 
 // report makes one heartbeat. A failed one is only logged: the next repeats it, and the broker rejects the commit of a cancelled job anyway.
 func (r *runningJobs) report(jobs []*jobAttempt) {
-	now, reports, versions := time.Now(), make([]broker.JobReport, len(jobs)), make([]int, len(jobs))
+	now, reports, versions := time.Now(), make([]model.JobReport, len(jobs)), make([]int, len(jobs))
 	written := make(chan struct{})
 	defer close(written)
 	r.mu.Lock()
 	for i, job := range jobs {
-		reports[i] = broker.JobReport{Reader: job.reader(), ID: job.id}
+		reports[i] = model.JobReport{Reader: job.reader(), ID: job.id}
 		if job.reported > job.stored && now.Sub(job.storedAt) >= progressInterval {
 			reports[i].Progress, versions[i], job.written = job.progress, job.reported, written
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Pauses between passes of maintenance.
@@ -18,9 +19,9 @@ const (
 
 // maintenance has the broker do what is due (retries, timers, lost hosts, transmissions): once a second, and sooner when a reply says so.
 type maintenance struct {
-	broker         broker.Maintainer // nil if this host runs no maintenance
+	broker         model.Maintainer // nil if this host runs no maintenance
 	clock          *clock
-	report         func(context.Context, *broker.MaintenanceReport)
+	report         func(context.Context, *model.MaintenanceReport)
 	onUnknownQueue func()
 	log            *rateLimitedLog
 
@@ -106,7 +107,7 @@ func (m *maintenance) pass(ctx context.Context, pauses *backoff) {
 
 // scheduleNext schedules the pass for what report says is due next. With clock skew, work may look due here but not to the broker; the
 // delay then grows so that the passes do not spin.
-func (m *maintenance) scheduleNext(report *broker.MaintenanceReport) {
+func (m *maintenance) scheduleNext(report *model.MaintenanceReport) {
 	if report.Promoted+report.Transmitted+len(report.DeadReaders) > 0 {
 		m.idlePasses = 0
 	}

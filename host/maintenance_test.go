@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestMaintenanceRunsOnceASecondOrWhenDue(t *testing.T) {
@@ -76,7 +77,7 @@ func TestMaintenanceReportsAndBacksOff(t *testing.T) {
 			c.Observer = o
 		})
 		b.mu.Lock()
-		b.dead = []broker.DeadAttempt{{Queue: "q", Reader: "x", Message: broker.Message{MessageID: "m1"}}}
+		b.dead = []model.DeadAttempt{{Queue: "q", Reader: "x", Message: broker.Message{MessageID: "m1"}}}
 		b.mu.Unlock()
 		time.Sleep(2 * time.Second)
 		if got := o.all(); !slices.Equal(got, []string{"died m1"}) {

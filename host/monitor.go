@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"time"
 
-	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 )
 
 // monitor is the queue monitor of one activated queue. It holds the parts that serve the queue, and the Host reaches them only through its methods. See wiring.go.
@@ -79,11 +79,11 @@ func (m *monitor) info() MonitorInfo {
 		ReadersStarted: c.started.Load(), ReadersStopped: c.stopped.Load(), LimitReached: c.limited.Load(),
 		Errors: c.errors.Load(), LeaseLosses: c.leaseLosses.Load(),
 		Turns: c.turns.Load(), EmptyTurns: c.empty.Load(), Units: c.units.Load(),
-		Settled: make(map[broker.Consequence]int64, consequences),
+		Settled: make(map[model.Consequence]int64, consequences),
 	}
 	i.UnitTime, _ = m.latency.expected()
 	for k := range c.settled {
-		i.Settled[broker.Consequence(k)] = c.settled[k].Load()
+		i.Settled[model.Consequence(k)] = c.settled[k].Load()
 	}
 	if pool, ok := p.runner.(Pooled); ok {
 		i.Idle, i.Busy = pool.Instances()

@@ -3,7 +3,7 @@ package host
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Observer sees every attempt of a host. Its methods are called on the paths of delivery, from many goroutines at once:
@@ -13,7 +13,7 @@ type Observer interface {
 	// unobserved.
 	Attempt(a *Attempt) AttemptSpan
 	// Died is called by the reaper for an attempt lost in a host crash (G9).
-	Died(d *broker.DeadAttempt)
+	Died(d *model.DeadAttempt)
 	// LeaseLost is called when a reader loses its lease, with the number of attempts lost.
 	LeaseLost(queue, reader string, units int)
 }
@@ -21,21 +21,21 @@ type Observer interface {
 // Failures is notified of attempts that did not commit and that no Observer saw. Its methods never block and never fail.
 type Failures interface {
 	// Failed is called with an attempt's outcome. The arguments are valid only during the call.
-	Failed(a *Attempt, s *broker.Settlement, settled Settled)
+	Failed(a *Attempt, s *model.Settlement, settled Settled)
 	// Died is the same as Observer.Died.
-	Died(d *broker.DeadAttempt)
+	Died(d *model.DeadAttempt)
 }
 
 // recoveries is a Failures that also wants the commit of a message that has had an earlier attempt.
 type recoveries interface {
 	// Recovered is like Failures.Failed.
-	Recovered(a *Attempt, s *broker.Settlement, settled Settled)
+	Recovered(a *Attempt, s *model.Settlement, settled Settled)
 }
 
 // IsRetry reports whether a message of u has had an earlier attempt: it has failed, was postponed or resubmitted, or is uncertain.
-func IsRetry(u *broker.Unit) bool {
+func IsRetry(u *model.Unit) bool {
 	for i := range u.Messages {
-		if m := &u.Messages[i]; m.DeliveryCount > 0 || m.Resubmitted != 0 || m.Postponements() > 0 {
+		if m := &u.Messages[i]; m.DeliveryCount > 0 || m.Resubmitted != 0 || model.Postponements(m) > 0 {
 			return true
 		}
 	}
@@ -50,7 +50,7 @@ type Attempt struct {
 	Digest string // the module's digest
 	Reader string
 	Number int // 1 for the first delivery
-	Unit   *broker.Unit
+	Unit   *model.Unit
 	Start  time.Time
 	Load   *Load  // of the plugin on this host; may be nil
 	Trial  string // "canary" or "stable" for a first attempt while the plugin has a canary, and else "". A retry would count against the stable version
@@ -69,14 +69,14 @@ type AttemptSpan interface {
 
 // Settled is how an attempt ended for the broker.
 type Settled struct {
-	Consequence broker.Consequence
+	Consequence model.Consequence
 	Err         error     // why a commit was rejected or lost
 	Start, End  time.Time // of the call that settled it; zero when no call did
 
 	// Stalled says that the attempt is Lost because this host stalled until its lease expired. Some host reports it as Died too.
 	Stalled bool
-	// WasLast is as in broker.SettleResult.
+	// WasLast is as in model.SettleResult.
 	WasLast bool
-	// Retried is as in broker.SettleResult.
-	Retried broker.Consequence
+	// Retried is as in model.SettleResult.
+	Retried model.Consequence
 }

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Outage describes the unavailable destination that postponed an attempt.
@@ -34,9 +34,9 @@ type backoffWatcher struct {
 	callTimeout time.Duration
 	log         *pluginLog
 
-	mu      sync.Mutex                        // guards everything below
-	units   map[broker.Backoff]watchedBackoff // the keys have no Until
-	reader  broker.OutageReader
+	mu      sync.Mutex                       // guards everything below
+	units   map[model.Backoff]watchedBackoff // the keys have no Until
+	reader  model.OutageReader
 	polling bool
 }
 
@@ -59,18 +59,18 @@ func (w *backoffWatcher) recoverAll() {
 }
 
 // watch starts watching the backoff of a unit that a turn has postponed.
-func (w *backoffWatcher) watch(reader broker.OutageReader, f *finished, postponedAt time.Time) {
+func (w *backoffWatcher) watch(reader model.OutageReader, f *finished, postponedAt time.Time) {
 	if f.recovered == nil {
 		return
 	}
 	u := f.settlement.Unit
-	w.watchOne(reader, broker.BackoffOf(u), f, postponedAt)
+	w.watchOne(reader, model.BackoffOf(u), f, postponedAt)
 	for i := 1; u.IsBatch() && i < len(u.Messages); i++ { // each has a backoff of its own
-		w.watchOne(reader, broker.BackoffOf(&broker.Unit{Messages: u.Messages[i:]}), f, postponedAt)
+		w.watchOne(reader, model.BackoffOf(&model.Unit{Messages: u.Messages[i:]}), f, postponedAt)
 	}
 }
 
-func (w *backoffWatcher) watchOne(reader broker.OutageReader, unit broker.Backoff, f *finished, postponedAt time.Time) {
+func (w *backoffWatcher) watchOne(reader model.OutageReader, unit model.Backoff, f *finished, postponedAt time.Time) {
 	pause := f.settlement.Pause
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -79,7 +79,7 @@ func (w *backoffWatcher) watchOne(reader broker.OutageReader, unit broker.Backof
 		return
 	}
 	if w.units == nil {
-		w.units = map[broker.Backoff]watchedBackoff{}
+		w.units = map[model.Backoff]watchedBackoff{}
 	}
 	w.units[unit], w.reader = watchedBackoff{f.recovered, postponedAt.Add(pause), time.Now().Add(pause), before.shortenedAt}, reader
 	if !w.polling {
@@ -104,7 +104,7 @@ func (w *backoffWatcher) pollRecoveries() {
 	}
 }
 
-func (w *backoffWatcher) takeRecovered(now time.Time) (_ broker.OutageReader, ended []broker.Backoff) {
+func (w *backoffWatcher) takeRecovered(now time.Time) (_ model.OutageReader, ended []model.Backoff) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for unit, b := range w.units {

@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // deadLetters is a handler that dead-letters each message for the reason that its number gives.
-func deadLetters(reason func(n int64) string) func(context.Context, *Invocation) broker.Settlement {
-	return func(_ context.Context, inv *Invocation) broker.Settlement {
-		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason(inv.Unit.Messages[0].SequenceNumber), Description: "detail"}
+func deadLetters(reason func(n int64) string) func(context.Context, *Invocation) model.Settlement {
+	return func(_ context.Context, inv *Invocation) model.Settlement {
+		return model.Settlement{Verdict: model.VerdictDeadLetter, Reason: reason(inv.Unit.Messages[0].SequenceNumber), Description: "detail"}
 	}
 }
 
@@ -30,7 +30,7 @@ func TestManyDeadLettersLogLittle(t *testing.T) {
 			}
 		}
 		b.send("q", "", 1000)
-		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1000 })
+		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[model.DeadLettered] == 1000 })
 		lines(1, 1)
 		time.Sleep(outcomeInterval * 3 / 2) // halfway between two summaries, so that nothing below races with one
 		lines(1, 2)
@@ -39,7 +39,7 @@ func TestManyDeadLettersLogLittle(t *testing.T) {
 		}
 		time.Sleep(2 * outcomeInterval)
 		b.send("q", "", 8)
-		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1008 })
+		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[model.DeadLettered] == 1008 })
 		lines(2, 3)
 		r.halt()
 		lines(2, 4)
@@ -60,9 +60,9 @@ func TestInventedReasonsLogLittle(t *testing.T) {
 			}
 		})
 		b.send("q", "", 1000)
-		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[broker.DeadLettered] == 1000 })
+		r.until(5*time.Second, "all are settled", func() bool { return r.info("q").Settled[model.DeadLettered] == 1000 })
 		b.send("other", "", 1)
-		r.until(5*time.Second, "the other is settled", func() bool { return r.info("other").Settled[broker.DeadLettered] == 1 })
+		r.until(5*time.Second, "the other is settled", func() bool { return r.info("other").Settled[model.DeadLettered] == 1 })
 		r.halt()
 		if n := r.log.count("description=detail"); n != maxReasons+2 {
 			t.Errorf("%d lines with details, want those of %d reasons, of what came beyond them and of the other plugin", n, maxReasons)
@@ -77,8 +77,8 @@ func TestInventedReasonsLogLittle(t *testing.T) {
 func TestManySingleDeadLettersLogLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		r := start(t, b, one(PluginConfig{Runner: &fakeRunner{handle: func(context.Context, *Invocation) broker.Settlement {
-			return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "Bad", Text: "detail"}}}
+		r := start(t, b, one(PluginConfig{Runner: &fakeRunner{handle: func(context.Context, *Invocation) model.Settlement {
+			return model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Reason: "Bad", Text: "detail"}}}
 		}}}))
 		b.send("q", "", 1000)
 		r.until(5*time.Second, "all are done", func() bool { return len(b.done("q")) == 1000 })
@@ -97,7 +97,7 @@ func TestALoggedFailureNamesItsTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const trace = "4bf92f3577b34da6a3ce929d0e0e4736"
 		b, reject := newFakeBroker("q"), deadLetters(func(int64) string { return "Bad" })
-		r := start(t, b, one(PluginConfig{Runner: &fakeRunner{handle: func(ctx context.Context, inv *Invocation) broker.Settlement {
+		r := start(t, b, one(PluginConfig{Runner: &fakeRunner{handle: func(ctx context.Context, inv *Invocation) model.Settlement {
 			inv.Trace = fixedTrace("00-" + trace + "-00f067aa0ba902b7-01")
 			return reject(ctx, inv)
 		}}}))

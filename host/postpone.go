@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // outagePolicy is how a plugin's attempts end when a destination is unavailable.
@@ -20,13 +20,13 @@ type outagePolicy struct {
 
 // applyPostponementRules applies the plugin's limits to a postponement, or turns it into a counted failure. It does the latter
 // only if the handler ran.
-func (p *outagePolicy) applyPostponementRules(s *broker.Settlement, handlerRan bool) {
-	if s.Verdict != broker.VerdictPostpone {
+func (p *outagePolicy) applyPostponementRules(s *model.Settlement, handlerRan bool) {
+	if s.Verdict != model.VerdictPostpone {
 		return
 	}
 	s.MaxPostponement, s.Refund = p.maxPostponement, s.Refund || !handlerRan
 	if p.failWhenUnavailable && handlerRan {
-		s.Verdict = broker.VerdictRollback
+		s.Verdict = model.VerdictRollback
 	}
 }
 
@@ -34,7 +34,7 @@ func (p *outagePolicy) applyPostponementRules(s *broker.Settlement, handlerRan b
 // can end early, or nil.
 func (p *outagePolicy) applyOutage(res *Result) (recovered func() bool) {
 	s, o := &res.Settlement, res.Outage
-	if o == nil || s.Verdict != broker.VerdictPostpone {
+	if o == nil || s.Verdict != model.VerdictPostpone {
 		return nil
 	}
 	if o.Unanswered {

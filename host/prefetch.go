@@ -3,7 +3,7 @@ package host
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // What a reader may hold before it stops prefetching. An idle worker still gets a unit, so a reader holds at most this, one fetch, and a unit
@@ -47,7 +47,7 @@ func (s *slots) releaseOverdue(now time.Time) (next time.Time) {
 type holding struct{ messages, bytes int }
 
 // add adds u to the counts if sign is 1, or subtracts it if sign is -1.
-func (h *holding) add(u *broker.Unit, sign int) {
+func (h *holding) add(u *model.Unit, sign int) {
 	h.messages += sign * len(u.Messages)
 	for i := range u.Messages {
 		h.bytes += sign * len(u.Messages[i].Body)

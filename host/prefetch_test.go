@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fastPace is that of a plugin whose attempts take a microsecond.
@@ -23,9 +24,9 @@ func TestPrefetchStopsAtItsBudget(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := &delivery{deliverySetup: deliverySetup{pace: fastPace(noop{})}, widest: windowUsual}
-			first, rest := &broker.Unit{Messages: messages[:1]}, &broker.Unit{Messages: messages[1:]}
+			first, rest := &model.Unit{Messages: messages[:1]}, &model.Unit{Messages: messages[1:]}
 			for _, step := range []struct {
-				unit       *broker.Unit
+				unit       *model.Unit
 				sign, want int
 			}{{rest, 1, windowUsual}, {first, 1, 1}, {rest, -1, windowUsual}} {
 				if d.holding.add(step.unit, step.sign); d.window() != step.want {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // callOrder records the calls of a plugin's pinned versions and its database.
@@ -32,7 +33,7 @@ func TestAPinnedVersionCompilesBeforeTheTransactionBegins(t *testing.T) {
 	for digest, want := range map[string]string{"earlier": "[load earlier begin]", "current": "[begin]"} {
 		var calls callOrder
 		a := attempts{pinned: &calls, database: &calls}
-		unit := &broker.Unit{Messages: []broker.Message{{Journal: &broker.JournalHead{Digest: digest}}}}
+		unit := &model.Unit{Messages: []broker.Message{{Journal: &broker.JournalHead{Digest: digest}}}}
 		a.runInTransaction(t.Context(), &plugin{digest: "current"}, &attemptSlot{inv: Invocation{Unit: unit}, currentName: func() string { return "reader" }})
 		if fmt.Sprint(calls) != want {
 			t.Errorf("pinned to %s: got %v, want %s", digest, calls, want)

@@ -7,21 +7,22 @@ import (
 	"log/slog"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 )
 
-// reader holds one broker.Reader at a time. It opens one, runs a delivery on it, and opens the next after an error or a lost lease. It ends when the
+// reader holds one model.Reader at a time. It opens one, runs a delivery on it, and opens the next after an error or a lost lease. It ends when the
 // queue is idle or off, when all slots are taken, or when activation retires it.
 type reader struct {
 	deliverySetup
-	broker         broker.Readers
+	broker         model.Readers
 	queue          string
-	options        broker.ReaderOptions // without Slots and Limit, which can change
-	opening        chan struct{}        // the host's semaphore: one token per reader being opened
+	options        model.ReaderOptions // without Slots and Limit, which can change
+	opening        chan struct{}       // the host's semaphore: one token per reader being opened
 	onUnknownQueue func()
 }
 
-// run runs sessions, each with its own broker.Reader, until r stops.
+// run runs sessions, each with its own model.Reader, until r stops.
 func (r *reader) run() {
 	var pauses backoff
 	for r.nextSession(&pauses) {
@@ -45,7 +46,7 @@ func (r *reader) nextSession(pauses *backoff) bool {
 	return false
 }
 
-// session opens a broker.Reader, delivers until there is a reason to end, and closes it.
+// session opens a model.Reader, delivers until there is a reason to end, and closes it.
 func (r *reader) session(pauses *backoff) ending {
 	rd, err := r.openReader()
 	switch {
@@ -86,7 +87,7 @@ func (r *reader) session(pauses *backoff) ending {
 }
 
 // openReader asks the broker for a reader. It returns nil without an error when all slots are taken.
-func (r *reader) openReader() (broker.Reader, error) {
+func (r *reader) openReader() (model.Reader, error) {
 	r.opening <- struct{}{}
 	defer func() { <-r.opening }()
 	ctx, cancel := context.WithTimeout(r.life.receiving, r.lease)
@@ -100,7 +101,7 @@ func (r *reader) openReader() (broker.Reader, error) {
 	return rd, err
 }
 
-func (r *reader) closeReader(rd broker.Reader) error {
+func (r *reader) closeReader(rd model.Reader) error {
 	ctx, cancel := context.WithTimeout(context.Background(), settleLimit)
 	defer cancel()
 	err := rd.Close(ctx)

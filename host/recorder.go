@@ -3,7 +3,7 @@ package host
 import (
 	"cmp"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Recorder keeps the statistics, log and failures of one plugin for operators. Its methods are called on the paths of delivery, from many
@@ -38,11 +38,11 @@ type Inspected interface {
 
 // Inspection is the state of a Runner.
 type Inspection struct {
-	Limits   broker.AttemptLimits
+	Limits   model.AttemptLimits
 	Memory   int64 // bytes of all its instances
-	Breakers []broker.OpenBreakers
+	Breakers []model.OpenBreakers
 	Warning  string // what costs it much time, and the remedy; "": nothing
-	Waste    string // as in broker.MonitorReport
+	Waste    string // as in model.MonitorReport
 
 	MemoryHolders string // who has the memory budget, in words; "" unless attempts run
 	DefaultBudget bool   // the host has neither a stated budget nor a container limit

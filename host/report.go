@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // reporter passes on what the deliveries of one plugin report: to the observer, the counters, the log and the host's timers.
@@ -28,15 +29,15 @@ type reporter struct {
 	isTopUnexplained atomic.Bool  // top is set without batch_wait, and the log has not said what that means for plain messages
 }
 
-func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnReply, start, end time.Time) {
+func (r *reporter) turned(rd model.Reader, sent []finished, reply *model.TurnReply, start, end time.Time) {
 	r.clock.observe(reply.Now, start, end)
 	lost := 0
 	for i := range min(len(sent), len(reply.Results)) {
 		f, res := &sent[i], &reply.Results[i]
 		switch res.Consequence {
-		case broker.Postponed:
+		case model.Postponed:
 			r.backoffs.watch(rd, f, reply.Now)
-		case broker.Lost:
+		case model.Lost:
 			lost++
 		}
 		r.settled(rd, f, res, Settled{Consequence: res.Consequence, Err: res.Err, Start: start, End: end, WasLast: res.WasLast, Retried: res.Retried})
@@ -51,14 +52,14 @@ func (r *reporter) turned(rd broker.Reader, sent []finished, reply *broker.TurnR
 	}
 }
 
-func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResult, settled Settled) {
+func (r *reporter) settled(rd model.Reader, f *finished, res *model.SettleResult, settled Settled) {
 	r.count.addSettled(&f.settlement, res.Consequence, res.Retried)
 	r.countJob(f, res.Consequence)
 	if f.span != nil {
 		f.span.Settled(settled)
 	}
 	switch res.Consequence {
-	case broker.Committed:
+	case model.Committed:
 		if r.commits != nil {
 			r.commits.Committed(&f.settlement)
 		}
@@ -66,13 +67,13 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 			f.onCommit.Committed(&f.settlement)
 		}
 		r.logDeadLetters(&f.settlement)
-		if res.Retried != broker.Committed {
+		if res.Retried != model.Committed {
 			r.logRetries(&f.settlement, res.Retried)
 		}
-		if f.span == nil && (IsRetry(f.settlement.Unit) || broker.FailsMessage(&f.settlement) || broker.Defers(&f.settlement)) {
+		if f.span == nil && (IsRetry(f.settlement.Unit) || model.FailsMessage(&f.settlement) || model.Defers(&f.settlement)) {
 			r.tellRecovery(rd, f, settled)
 		}
-	case broker.Released:
+	case model.Released:
 	default:
 		r.logFailure(&f.settlement, res)
 		r.refused(&f.settlement, res)
@@ -83,14 +84,14 @@ func (r *reporter) settled(rd broker.Reader, f *finished, res *broker.SettleResu
 	}
 }
 
-func (r *reporter) tellRecovery(rd broker.Reader, f *finished, settled Settled) {
+func (r *reporter) tellRecovery(rd model.Reader, f *finished, settled Settled) {
 	if listener, ok := r.failures.(recoveries); ok {
 		listener.Recovered(r.unobserved(rd, f), &f.settlement, settled)
 	}
 }
 
 // unobserved describes an attempt that no observer saw.
-func (r *reporter) unobserved(rd broker.Reader, f *finished) *Attempt {
+func (r *reporter) unobserved(rd model.Reader, f *finished) *Attempt {
 	s := &f.settlement
 	a := Attempt{Queue: r.queue, Plugin: r.name, Reader: rd.Name(), Number: attemptNumber(s.Unit), Unit: s.Unit, Start: f.start, Load: r.plugin.Load().load}
 	if s.Ran != nil {
@@ -107,16 +108,16 @@ func (r *reporter) lastFoundEmpty() time.Time {
 }
 
 // abandoned counts the attempts that ended but could not be settled. Units that never started do not count.
-func (r *reporter) abandoned(rd broker.Reader, left []finished, leaseOver, stalled bool) {
+func (r *reporter) abandoned(rd model.Reader, left []finished, leaseOver, stalled bool) {
 	lost := 0
 	for i := range left {
-		f, outcome := &left[i], Settled{Consequence: broker.Lost, Err: broker.ErrLockLost, Stalled: stalled}
+		f, outcome := &left[i], Settled{Consequence: model.Lost, Err: broker.ErrLockLost, Stalled: stalled}
 		switch {
-		case f.settlement.Verdict != broker.VerdictRelease:
+		case f.settlement.Verdict != model.VerdictRelease:
 			lost++
-			r.count.addSettled(&f.settlement, broker.Lost, broker.Lost)
+			r.count.addSettled(&f.settlement, model.Lost, model.Lost)
 		case !leaseOver: // the shutdown has interrupted it
-			outcome = Settled{Consequence: broker.Released}
+			outcome = Settled{Consequence: model.Released}
 		case stalled && f.span != nil:
 			lost++
 		}
@@ -127,7 +128,7 @@ func (r *reporter) abandoned(rd broker.Reader, left []finished, leaseOver, stall
 	r.leaseLost(rd, lost)
 }
 
-func (r *reporter) leaseLost(rd broker.Reader, units int) {
+func (r *reporter) leaseLost(rd model.Reader, units int) {
 	if units == 0 {
 		return
 	}
@@ -139,22 +140,22 @@ func (r *reporter) leaseLost(rd broker.Reader, units int) {
 }
 
 // refused reports a rejected commit to the plugin, unless the cause was only a conflict with another reader.
-func (r *reporter) refused(s *broker.Settlement, res *broker.SettleResult) {
-	if res.Consequence == broker.Refused && !errors.Is(res.Err, broker.ErrGroupLocked) {
+func (r *reporter) refused(s *model.Settlement, res *model.SettleResult) {
+	if res.Consequence == model.Refused && !errors.Is(res.Err, broker.ErrGroupLocked) {
 		r.plugin.Load().commitRejected(s)
 	}
 }
 
 // recordRefusal corrects the record of an attempt whose commit the broker rejected.
-func (r *reporter) recordRefusal(f *finished, res *broker.SettleResult) {
-	if r.recorder != nil && res.Consequence == broker.Refused {
+func (r *reporter) recordRefusal(f *finished, res *model.SettleResult) {
+	if r.recorder != nil && res.Consequence == model.Refused {
 		inv := Invocation{Queue: r.queue, Unit: f.settlement.Unit, Attempt: attemptNumber(f.settlement.Unit), Digest: f.digest}
 		r.recorder.Refused(&inv, &Result{Settlement: f.settlement, Logs: f.logs}, res.Err)
 	}
 }
 
 // logFailure logs why an attempt did not commit, unless the same outcome was logged recently.
-func (r *reporter) logFailure(s *broker.Settlement, res *broker.SettleResult) {
+func (r *reporter) logFailure(s *model.Settlement, res *model.SettleResult) {
 	text := failureText[res.Consequence]
 	if !r.outcomes.first(r.log, loggedOutcome{text, s.ReasonFor(res.Consequence)}) {
 		return
@@ -167,7 +168,7 @@ func (r *reporter) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 	switch {
 	case res.Err != nil:
 		attrs = append(attrs, slog.Any("error", res.Err))
-	case s.Verdict == broker.VerdictDeadLetter:
+	case s.Verdict == model.VerdictDeadLetter:
 		attrs = append(attrs, slog.String("reason", s.Reason), slog.String("description", s.Description))
 	default:
 		attrs = append(attrs, slog.String("error", s.FailReason+": "+s.FailText))
@@ -179,10 +180,10 @@ func (r *reporter) logFailure(s *broker.Settlement, res *broker.SettleResult) {
 }
 
 // logDeadLetters logs the messages that a committed unit dead-lettered, and why.
-func (r *reporter) logDeadLetters(s *broker.Settlement) {
+func (r *reporter) logDeadLetters(s *model.Settlement) {
 	for i := range s.Effects {
 		e := &s.Effects[i]
-		if e.Kind != broker.EffectDeadLetter || !r.outcomes.first(r.log, loggedOutcome{singleText, e.Reason}) {
+		if e.Kind != model.EffectDeadLetter || !r.outcomes.first(r.log, loggedOutcome{singleText, e.Reason}) {
 			continue
 		}
 		msg := &s.Unit.Messages[e.Index]
@@ -193,12 +194,12 @@ func (r *reporter) logDeadLetters(s *broker.Settlement) {
 }
 
 // logRetries logs the messages that a committed unit failed singly, each like an attempt of its own.
-func (r *reporter) logRetries(s *broker.Settlement, c broker.Consequence) {
+func (r *reporter) logRetries(s *model.Settlement, c model.Consequence) {
 	for i := range s.Effects {
-		if e := &s.Effects[i]; e.Kind == broker.EffectRetry {
-			one := broker.Unit{Messages: s.Unit.Messages[e.Index : e.Index+1]}
-			failed := broker.Settlement{Unit: &one, Verdict: broker.VerdictRollback, FailReason: broker.ReasonRetried, FailText: e.RetryText()}
-			r.logFailure(&failed, &broker.SettleResult{Consequence: c})
+		if e := &s.Effects[i]; e.Kind == model.EffectRetry {
+			one := model.Unit{Messages: s.Unit.Messages[e.Index : e.Index+1]}
+			failed := model.Settlement{Unit: &one, Verdict: model.VerdictRollback, FailReason: model.ReasonRetried, FailText: e.RetryText()}
+			r.logFailure(&failed, &model.SettleResult{Consequence: c})
 		}
 	}
 }
@@ -206,12 +207,12 @@ func (r *reporter) logRetries(s *broker.Settlement, c broker.Consequence) {
 const singleText = "a message was dead-lettered as part of a commit"
 
 var failureText = [...]string{
-	broker.Committed:    "attempt committed",
-	broker.RolledBack:   "attempt failed; its messages will be retried",
-	broker.DeadLettered: "messages were dead-lettered",
-	broker.QueueTurned:  "attempt failed and turned the queue off",
-	broker.Released:     "attempt was released",
-	broker.Refused:      "effects of an attempt were rejected; its messages will be retried",
-	broker.Lost:         "attempt lost its lock; its effects were discarded",
-	broker.Postponed:    "attempt was postponed; it does not count as a failure",
+	model.Committed:    "attempt committed",
+	model.RolledBack:   "attempt failed; its messages will be retried",
+	model.DeadLettered: "messages were dead-lettered",
+	model.QueueTurned:  "attempt failed and turned the queue off",
+	model.Released:     "attempt was released",
+	model.Refused:      "effects of an attempt were rejected; its messages will be retried",
+	model.Lost:         "attempt lost its lock; its effects were discarded",
+	model.Postponed:    "attempt was postponed; it does not count as a failure",
 }

@@ -8,7 +8,7 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -27,7 +27,7 @@ type Runner interface {
 // Invocation is what a Runner needs for one attempt.
 type Invocation struct {
 	Queue   string
-	Unit    *broker.Unit
+	Unit    *model.Unit
 	Attempt int          // 1 for the first delivery; postponed attempts count too
 	Trace   TraceContext // of the attempt's span; nil when tracing is off
 	Digest  string       // of the module that runs the attempt; see Versioned
@@ -51,7 +51,7 @@ type Invocation struct {
 	Workflow  *workflow.Call  // lets the handler of a job run as a workflow; nil: it cannot
 
 	// IsLastAttempt reports whether a rollback of the unit could dead-letter a message or turn the queue OFF. nil: it always could.
-	IsLastAttempt func(context.Context, *broker.Unit) bool
+	IsLastAttempt func(context.Context, *model.Unit) bool
 
 	// ReportsCommits says that the caller honours Result.OnCommit. Otherwise the verdict is final.
 	ReportsCommits bool
@@ -60,9 +60,9 @@ type Invocation struct {
 	Draining <-chan struct{}
 }
 
-// Key returns the idempotency key for an action of message i of the unit. See broker.IdempotencyKey.
+// Key returns the idempotency key for an action of message i of the unit. See model.IdempotencyKey.
 func (inv *Invocation) Key(i int, label string) string {
-	return broker.IdempotencyKey(inv.Namespace, inv.Unit.Messages[i].UID(inv.Queue), label)
+	return model.IdempotencyKey(inv.Namespace, inv.Unit.Messages[i].UID(inv.Queue), label)
 }
 
 // Traceparent is the W3C context of the attempt's span, "" when tracing is off.
@@ -98,17 +98,17 @@ type Traceparent string
 // Traceparent implements TraceContext.
 func (t Traceparent) Traceparent() string { return string(t) }
 
-// EffectChecker is the part of broker.Readers that staging needs.
+// EffectChecker is the part of model.Readers that staging needs.
 type EffectChecker interface {
-	// NewHandle makes the handle of a dialog that begins at queue; see broker.Readers.
+	// NewHandle makes the handle of a dialog that begins at queue; see model.Readers.
 	NewHandle(queue string) (string, error)
-	// CheckEffect tells at staging time whether eff is known to fail; see broker.Readers.
-	CheckEffect(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error
+	// CheckEffect tells at staging time whether eff is known to fail; see model.Readers.
+	CheckEffect(ctx context.Context, unit *model.Unit, eff *model.Effect) error
 }
 
 // Result is an attempt's outcome and diagnostics.
 type Result struct {
-	Settlement broker.Settlement
+	Settlement model.Settlement
 	Fuel       uint64        // work units used; 0 when the plugin is not metered
 	Elapsed    time.Duration // of the guest call
 	Usage      Usage         // of its limits
@@ -141,7 +141,7 @@ type Result struct {
 // CommitListener learns that an attempt has committed, which may be long after Run has returned.
 type CommitListener interface {
 	// Committed gets the settlement that the broker has accepted.
-	Committed(s *broker.Settlement)
+	Committed(s *model.Settlement)
 }
 
 // Faults of attempts. None counts as a failure of the message.

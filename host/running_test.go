@@ -10,12 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // fakeRunner is a plugin that is a Go function.
 type fakeRunner struct {
-	handle func(ctx context.Context, inv *Invocation) broker.Settlement
+	handle func(ctx context.Context, inv *Invocation) model.Settlement
 
 	running, peak, runs atomic.Int64
 }
@@ -36,12 +36,12 @@ func (f *fakeRunner) Digest() string              { return "d1" }
 func (f *fakeRunner) Close(context.Context) error { return nil }
 
 // sleeps is a handler that takes d and gives up when its context ends.
-func sleeps(d time.Duration) func(context.Context, *Invocation) broker.Settlement {
-	return func(ctx context.Context, _ *Invocation) broker.Settlement {
+func sleeps(d time.Duration) func(context.Context, *Invocation) model.Settlement {
+	return func(ctx context.Context, _ *Invocation) model.Settlement {
 		if !sleep(ctx, d) {
-			return broker.Settlement{Verdict: broker.VerdictRelease}
+			return model.Settlement{Verdict: model.VerdictRelease}
 		}
-		return broker.Settlement{}
+		return model.Settlement{}
 	}
 }
 

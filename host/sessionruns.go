@@ -5,10 +5,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-// A run is consecutive units of one session that are fetched, and later settled, by one call each (broker.Unit.Following). Without runs, a session
+// A run is consecutive units of one session that are fetched, and later settled, by one call each (model.Unit.Following). Without runs, a session
 // advances by one message per round trip.
 
 // Isolated is implemented by a Runner whose attempts may be unable to affect or observe anything but their unit and its staged effects. A host can
@@ -42,7 +42,7 @@ func (s *runStreak) add(continues bool) {
 }
 
 // runAll makes the attempts of head and of the units that follow it.
-func (a *attempts) runAll(ctx context.Context, own *attemptSlot, head *broker.Unit) finished {
+func (a *attempts) runAll(ctx context.Context, own *attemptSlot, head *model.Unit) finished {
 	if len(head.Following) == 0 {
 		f := a.run(ctx, own, head)
 		if head.Messages[0].SessionID != "" {
@@ -75,20 +75,20 @@ func (a *attempts) runAll(ctx context.Context, own *attemptSlot, head *broker.Un
 }
 
 // continuesRun reports whether the session's next message may start before s is settled.
-func continuesRun(s *broker.Settlement) bool {
+func continuesRun(s *model.Settlement) bool {
 	for i := range s.Effects {
-		if kind := s.Effects[i].Kind; kind != broker.EffectSendTo && kind != broker.EffectPutState && kind != broker.EffectDeleteState {
+		if kind := s.Effects[i].Kind; kind != model.EffectSendTo && kind != model.EffectPutState && kind != model.EffectDeleteState {
 			return false
 		}
 	}
-	return s.Verdict == broker.VerdictCommit && !s.Trial
+	return s.Verdict == model.VerdictCommit && !s.Trial
 }
 
 // stateAfter is the session's state once s has committed.
-func stateAfter(s *broker.Settlement) map[string][]byte {
+func stateAfter(s *model.Settlement) map[string][]byte {
 	for i := range s.Effects {
-		if s.Effects[i].Kind != broker.EffectSendTo {
-			return broker.StateAfter(s.Unit.State, s.Effects)
+		if s.Effects[i].Kind != model.EffectSendTo {
+			return model.StateAfter(s.Unit.State, s.Effects)
 		}
 	}
 	return s.Unit.State
@@ -97,14 +97,14 @@ func stateAfter(s *broker.Settlement) map[string][]byte {
 // attempts counts the units of f's run that ran, and at least 1.
 func (f *finished) attempts() int {
 	n := 1
-	for n <= len(f.following) && f.following[n-1].settlement.Verdict != broker.VerdictRelease {
+	for n <= len(f.following) && f.following[n-1].settlement.Verdict != model.VerdictRelease {
 		n++
 	}
 	return n
 }
 
 // countUnits counts units with those that follow them.
-func countUnits(units []*broker.Unit) int {
+func countUnits(units []*model.Unit) int {
 	n := len(units)
 	for _, u := range units {
 		n += len(u.Following)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 type isolatedRunner struct {
@@ -40,7 +41,7 @@ func TestRunsKeepTheOrderAndStateOfSessions(t *testing.T) {
 					t.Fatal(err)
 				}
 				var runs atomic.Int64
-				runner := &fakeRunner{handle: func(_ context.Context, inv *Invocation) broker.Settlement {
+				runner := &fakeRunner{handle: func(_ context.Context, inv *Invocation) model.Settlement {
 					m := &inv.Unit.Messages[0]
 					position, _ := strconv.Atoi(string(m.Body))
 					if stored, _ := strconv.Atoi(string(inv.Unit.State["next"])); stored != position {
@@ -50,11 +51,11 @@ func TestRunsKeepTheOrderAndStateOfSessions(t *testing.T) {
 						runs.Add(1)
 					}
 					if position%40 == 39 && inv.Attempt == 1 {
-						return broker.Settlement{Verdict: broker.VerdictRollback}
+						return model.Settlement{Verdict: model.VerdictRollback}
 					}
-					return broker.Settlement{Effects: []broker.Effect{
-						{Kind: broker.EffectPutState, Key: "next", Value: []byte(strconv.Itoa(position + 1))},
-						{Kind: broker.EffectSendTo, Queue: "other", Message: broker.Outgoing{SessionID: m.SessionID, Body: m.Body}},
+					return model.Settlement{Effects: []model.Effect{
+						{Kind: model.EffectPutState, Key: "next", Value: []byte(strconv.Itoa(position + 1))},
+						{Kind: model.EffectSendTo, Queue: "other", Message: broker.Outgoing{SessionID: m.SessionID, Body: m.Body}},
 					}}
 				}}
 				h := e.start(func(c *Config) {
@@ -90,12 +91,12 @@ func TestRunsKeepTheOrderAndStateOfSessions(t *testing.T) {
 func TestRunsShrinkAfterAnAttemptThatEndsThem(t *testing.T) {
 	p := fastPace(isolatedRunner{&fakeRunner{}, true})
 	for range 100 {
-		p.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo}}}))
+		p.streak.add(continuesRun(&model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo}}}))
 	}
 	if got := p.runLength(); got != windowMax {
 		t.Errorf("runs of %d after 100 commits, want %d", got, windowMax)
 	}
-	p.streak.add(continuesRun(&broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectBegin}}}))
+	p.streak.add(continuesRun(&model.Settlement{Effects: []model.Effect{{Kind: model.EffectBegin}}}))
 	if got := p.runLength(); got != 1 {
 		t.Errorf("runs of %d after a commit that began a dialog, want 1", got)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // sharingBroker is a fakeBroker that divides the slots of a queue equally among the hosts that have asked for some.
@@ -26,11 +26,11 @@ func newSharingBroker(queues ...string) *sharingBroker {
 type sharingReader struct {
 	*fakeReader
 	sharing *sharingBroker
-	opt     broker.ReaderOptions
+	opt     model.ReaderOptions
 }
 
 // room returns how many slots the host's share and the limit leave for a reader that holds current ones. The caller holds mu.
-func (b *sharingBroker) room(q *fakeQueue, opt broker.ReaderOptions, current int) int {
+func (b *sharingBroker) room(q *fakeQueue, opt model.ReaderOptions, current int) int {
 	share, free, siblings := max(opt.Limit/len(b.asked), 1), opt.Limit+current, -current
 	for name, r := range q.readers {
 		if free -= r.slots; strings.HasPrefix(name, opt.HostName+":") {
@@ -41,7 +41,7 @@ func (b *sharingBroker) room(q *fakeQueue, opt broker.ReaderOptions, current int
 	return max(min(share-siblings, free), kept)
 }
 
-func (b *sharingBroker) OpenReader(ctx context.Context, queue string, opt broker.ReaderOptions) (broker.Reader, error) {
+func (b *sharingBroker) OpenReader(ctx context.Context, queue string, opt model.ReaderOptions) (model.Reader, error) {
 	b.mu.Lock()
 	b.asked[opt.HostName] = true
 	opt.Slots = min(opt.Slots, b.room(b.queues[queue], opt, 0))
@@ -53,14 +53,14 @@ func (b *sharingBroker) OpenReader(ctx context.Context, queue string, opt broker
 	return sharingReader{r.(*fakeReader), b, opt}, nil
 }
 
-func (r sharingReader) ShareSlots(_ context.Context, wanted, occupied int) (broker.SlotShare, error) {
+func (r sharingReader) ShareSlots(_ context.Context, wanted, occupied int) (model.SlotShare, error) {
 	if err := r.b.begin("share", r.q.name); err != nil {
-		return broker.SlotShare{}, err
+		return model.SlotShare{}, err
 	}
 	defer r.b.mu.Unlock()
 	target := min(wanted, r.sharing.room(r.q, r.opt, r.slots))
 	r.slots = max(target, min(r.slots, occupied))
-	return broker.SlotShare{Target: target, Granted: r.slots}, nil
+	return model.SlotShare{Target: target, Granted: r.slots}, nil
 }
 
 // startHosts starts n hosts, a millisecond apart, whose attempts on each queue take 5 ms.

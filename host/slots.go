@@ -4,14 +4,14 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // slots holds the units of one reader by slot, with the workers that run them (workers.go). The loop of the reader assigns units to slots and
 // collects what finished.
 type slots struct {
 	tasks   *taskGroup
-	run     func(slot int, u *broker.Unit) finished
+	run     func(slot int, u *model.Unit) finished
 	latency *latencyEstimate
 	signal  chan struct{} // capacity 1: the notifyOn condition was met
 	base    time.Time     // origin of slot.began; reading only the monotonic clock costs half as much
@@ -46,13 +46,13 @@ type slot struct {
 
 // waitingUnit is a unit that has not started.
 type waitingUnit struct {
-	unit     *broker.Unit
+	unit     *model.Unit
 	assigned time.Duration // since slots.base
 }
 
 // finished is one attempt that has ended and is not settled.
 type finished struct {
-	settlement broker.Settlement
+	settlement model.Settlement
 	span       AttemptSpan
 	following  []finished    // the rest of its run, which the same turn must settle
 	recovered  func() bool   // see Outage; nil: its backoff is not watched
@@ -73,14 +73,14 @@ const (
 	fastFinished           // a unit finished, and no fast one runs
 )
 
-func newSlots(tasks *taskGroup, n int, latency *latencyEstimate, run func(slot int, u *broker.Unit) finished) *slots {
+func newSlots(tasks *taskGroup, n int, latency *latencyEstimate, run func(slot int, u *model.Unit) finished) *slots {
 	s := &slots{tasks: tasks, run: run, latency: latency, signal: make(chan struct{}, 1), base: time.Now(), slots: make([]slot, n), open: n}
 	s.work.L = &s.mu
 	return s
 }
 
 // assign gives units to their slots and has them run. It reports false, and assigns none, when a unit names a slot that does not exist.
-func (s *slots) assign(units []*broker.Unit, alone bool) bool {
+func (s *slots) assign(units []*model.Unit, alone bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, u := range units {
@@ -219,14 +219,14 @@ func (s *slots) releaseWaiting(l *slot) {
 }
 
 // take removes the oldest unit that has not started.
-func (l *slot) take() *broker.Unit {
+func (l *slot) take() *model.Unit {
 	u := l.units[l.next].unit
 	l.units[l.next].unit = nil
 	l.next++
 	return u
 }
 
-func (s *slots) releaseUnit(l *slot, u *broker.Unit) {
+func (s *slots) releaseUnit(l *slot, u *model.Unit) {
 	s.done = append(s.done, released(u))
 	for _, follower := range u.Following {
 		s.done = append(s.done, released(follower))

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // costly is a plugin that loses its instance with each attempt and takes a second to make a spare.
@@ -44,7 +44,7 @@ func TestSparesTakeTurns(t *testing.T) {
 			}
 		})
 		b.send("q", "", 1000)
-		r.until(500*time.Millisecond, "all are done", func() bool { return r.info("q").Settled[broker.Committed] == 1000 })
+		r.until(500*time.Millisecond, "all are done", func() bool { return r.info("q").Settled[model.Committed] == 1000 })
 		b.send("other", "", 1)
 		r.until(2500*time.Millisecond, "the other has its spare", func() bool { return r.info("other").SparesMade == 1 })
 		time.Sleep(time.Minute)

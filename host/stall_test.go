@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -30,7 +31,7 @@ func TestPrefetchedUnitsMoveToAnIdleHost(t *testing.T) {
 				var mu sync.Mutex
 				next := map[string]int{}
 				g := newGate()
-				g.handle = func(ctx context.Context, inv *Invocation) broker.Settlement {
+				g.handle = func(ctx context.Context, inv *Invocation) model.Settlement {
 					m := &inv.Unit.Messages[0]
 					mu.Lock()
 					if inv.Attempt != 1 || sessions > 0 && string(m.Body) != strconv.Itoa(next[m.SessionID]) {
@@ -80,7 +81,7 @@ func TestASlowBurstAfterFastMessagesUsesEveryWorker(t *testing.T) {
 				r.expectFast()
 				b.send("q", "", messages)
 				r.until((messages/workers+2)*takes, "all done", func() bool { return len(b.done("q")) == messages })
-				if got := r.info("q").Settled[broker.Released]; got > 2*messages {
+				if got := r.info("q").Settled[model.Released]; got > 2*messages {
 					t.Errorf("%d releases: units go back and forth", got)
 				}
 			})
@@ -97,7 +98,7 @@ func TestAStalledWorkerPrefetchesNothing(t *testing.T) {
 		time.Sleep(time.Second)
 		b.send("q", "", 3)
 		r.until(time.Minute, "all done", func() bool { return len(b.done("q")) == 4 })
-		if got := r.info("q").Settled[broker.Released]; got > 0 {
+		if got := r.info("q").Settled[model.Released]; got > 0 {
 			t.Errorf("%d units were fetched for the busy worker and released", got)
 		}
 	})

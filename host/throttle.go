@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // The throttle engages when at least this many attempts, for at least this long, were all postponed by open circuit breakers.
@@ -84,10 +84,10 @@ func (t *throttle) ended(res *Result, counted bool) {
 		if t.streak >= throttleAttempts && time.Since(t.streakSince) >= throttleAfter {
 			t.limit = 1
 		}
-	case verdict == broker.VerdictPostpone || verdict == broker.VerdictRelease: // a failed probe says nothing new
-	case verdict == broker.VerdictCommit && t.limit > MaxReadersLimit/2:
+	case verdict == model.VerdictPostpone || verdict == model.VerdictRelease: // a failed probe says nothing new
+	case verdict == model.VerdictCommit && t.limit > MaxReadersLimit/2:
 		t.streak, t.limit = 0, 0
-	case verdict == broker.VerdictCommit:
+	case verdict == model.VerdictCommit:
 		t.streak, t.limit = 0, 2*t.limit
 	default:
 		t.streak = 0

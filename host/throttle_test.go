@@ -6,13 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestTheThrottleRunsOneAttemptAndDoublesWithEachCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th throttle
-		open := &Result{CircuitOpen: true, Settlement: broker.Settlement{Verdict: broker.VerdictPostpone}}
+		open := &Result{CircuitOpen: true, Settlement: model.Settlement{Verdict: model.VerdictPostpone}}
 		for range 100 {
 			th.ended(open, false)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // traceContext is the W3C context in the properties of a message.
@@ -14,11 +15,11 @@ type traceContext struct{ parent, state, baggage string }
 func traceContextOf(properties map[string]string) (c traceContext) {
 	for name, value := range properties {
 		switch {
-		case strings.EqualFold(name, broker.PropertyTraceparent) && len(value) <= broker.MaxTraceContext:
+		case strings.EqualFold(name, broker.PropertyTraceparent) && len(value) <= model.MaxTraceContext:
 			c.parent = value
-		case strings.EqualFold(name, broker.PropertyTracestate) && len(value) <= broker.MaxTraceContext:
+		case strings.EqualFold(name, broker.PropertyTracestate) && len(value) <= model.MaxTraceContext:
 			c.state = value
-		case strings.EqualFold(name, broker.PropertyBaggage) && len(value) <= broker.MaxBaggage:
+		case strings.EqualFold(name, broker.PropertyBaggage) && len(value) <= model.MaxBaggage:
 			c.baggage = value
 		}
 	}
@@ -27,7 +28,7 @@ func traceContextOf(properties map[string]string) (c traceContext) {
 
 // passTraceContext copies the trace context that u's messages share to each effect that has none from the handler or an
 // Observer. So a host with tracing off does not break a trace.
-func passTraceContext(u *broker.Unit, effects []broker.Effect) {
+func passTraceContext(u *model.Unit, effects []model.Effect) {
 	shared := traceContextOf(u.Messages[0].Properties)
 	for i := 1; i < len(u.Messages); i++ {
 		other := traceContextOf(u.Messages[i].Properties)
@@ -43,8 +44,8 @@ func passTraceContext(u *broker.Unit, effects []broker.Effect) {
 	}
 	for i := range effects {
 		switch e := &effects[i]; e.Kind {
-		case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob, broker.EffectChild,
-			broker.EffectTimer, broker.EffectEnd:
+		case model.EffectSend, model.EffectSendTo, model.EffectSignal, model.EffectCancelJob, model.EffectChild,
+			model.EffectTimer, model.EffectEnd:
 			shared.addTo(&e.Message)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // turn makes one call that settles what finished and receives, and gives the units to their slots.
@@ -65,7 +66,7 @@ func (d *delivery) buildRequest() {
 }
 
 // applyReply updates the delivery's view of the queue from a turn's reply.
-func (d *delivery) applyReply(reply *broker.TurnReply, now time.Time) {
+func (d *delivery) applyReply(reply *model.TurnReply, now time.Time) {
 	s, offered, got := &d.state, len(d.req.Free), countUnits(reply.Units)
 	for _, u := range reply.Units {
 		d.holding.add(u, 1)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -58,7 +58,7 @@ func (a *attempts) isRepaired(ctx context.Context, digest string, hasLoaded bool
 	if err != nil { // perhaps the host has stopped
 		return false
 	}
-	if !slices.ContainsFunc(held, func(v broker.HeldVersion) bool {
+	if !slices.ContainsFunc(held, func(v model.HeldVersion) bool {
 		return v.Queue == a.template.Queue && v.Digest == digest && v.Jobs > 0
 	}) {
 		return true

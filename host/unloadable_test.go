@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // oldVersion is the store and the pinned versions of a queue whose jobs are pinned to the version "old".
@@ -22,12 +22,12 @@ func (v *oldVersion) has(repair string) bool {
 	return v.repair == repair && time.Now().After(v.repairedAt)
 }
 
-func (v *oldVersion) HeldVersions(context.Context) ([]broker.HeldVersion, error) {
-	old := broker.DeployedVersion{Digest: "old"}
+func (v *oldVersion) HeldVersions(context.Context) ([]model.HeldVersion, error) {
+	old := model.DeployedVersion{Digest: "old"}
 	if v.has("upgrade") {
-		return []broker.HeldVersion{{Queue: "q", DeployedVersion: old}, {Queue: "other", DeployedVersion: old, Jobs: 1}}, nil
+		return []model.HeldVersion{{Queue: "q", DeployedVersion: old}, {Queue: "other", DeployedVersion: old, Jobs: 1}}, nil
 	}
-	return []broker.HeldVersion{{Queue: "q", DeployedVersion: old, Jobs: 1}}, nil
+	return []model.HeldVersion{{Queue: "q", DeployedVersion: old, Jobs: 1}}, nil
 }
 
 func (v *oldVersion) Load(context.Context, string) (Runner, error) {

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -13,8 +13,8 @@ type Versioned interface {
 	// Version returns the digest of the version that should run inv. Run reads it from inv.Digest, and overwrites it if another version had to run
 	// instead.
 	Version(inv *Invocation) string
-	// Refused is called when the broker rejected a canary's commit of u (broker.Settlement.Trial).
-	Refused(u *broker.Unit)
+	// Refused is called when the broker rejected a canary's commit of u (model.Settlement.Trial).
+	Refused(u *model.Unit)
 }
 
 // JobTrial connects a host with the canary of package rollout. Its fields and methods are internal.
@@ -67,16 +67,16 @@ func (p *plugin) digestFor(inv *Invocation) string {
 }
 
 // commitRejected corrects a trial that has counted s as a success. It treats both versions alike, or a fault that hits both would abort the canary.
-func (p *plugin) commitRejected(s *broker.Settlement) {
+func (p *plugin) commitRejected(s *model.Settlement) {
 	m := &s.Unit.Messages[0]
-	counted := broker.Tally{Units: int64(len(s.Unit.Messages))}
-	if s.Verdict == broker.VerdictCommit {
-		counted = broker.TallyOf(s.Unit, s)
+	counted := model.Tally{Units: int64(len(s.Unit.Messages))}
+	if s.Verdict == model.VerdictCommit {
+		counted = model.TallyOf(s.Unit, s)
 	}
-	correction := broker.FailedTally(s.Unit).Less(counted)
+	correction := model.FailedTally(s.Unit).Less(counted)
 	countsAsUnit := attemptNumber(s.Unit) == 1 && !m.IsJob() && m.Dead == nil
 	switch {
-	case correction.Failed == 0 || broker.DialogError(s) != nil:
+	case correction.Failed == 0 || model.DialogError(s) != nil:
 	case s.Trial && p.trial != nil && counted.Failed > 0:
 		p.trial.Count(p.trial.Canary, correction, 0)
 	case s.Trial && p.versions != nil:

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 )
 
 type fitsOnly struct {
@@ -45,7 +46,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: waitsFor(c.database, &plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
 		info.Inspection = &Inspection{MemoryHolders: "plugin big holds"}
 		got := ""
-		if held := bottleneck.Find(&q, []broker.MonitorReport{newMonitorReport(&info)}, false); held != nil {
+		if held := bottleneck.Find(&q, []model.MonitorReport{newMonitorReport(&info)}, false); held != nil {
 			got = held.Setting
 			if strings.Contains(held.Detail, "plugin big holds") != (got == "memory_budget") {
 				t.Errorf("%+v: the detail is %q", c, held.Detail)
@@ -59,13 +60,13 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		t.Error("only a queue that no worker polls lacks a consumer")
 	}
 	q.Counts = broker.Counts{Retrying: 1}
-	refused := broker.MonitorReport{WaitsFor: waitsFor(fullServer{}, nil, 0, 8)}
-	if held := bottleneck.Find(&q, []broker.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
+	refused := model.MonitorReport{WaitsFor: waitsFor(fullServer{}, nil, 0, 8)}
+	if held := bottleneck.Find(&q, []model.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
 		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
 	q.Counts, q.Oldest, q.WaitingSince = broker.Counts{Locked: 3}, q.WaitingSince, time.Time{}
 	for waitsFor, isHeld := range map[string]bool{"": false, bottleneck.MemoryIsFull: false, bottleneck.Connections: true, bottleneck.Memory: true} {
-		if held := bottleneck.Find(&q, []broker.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}, false); (held != nil) != isHeld {
+		if held := bottleneck.Find(&q, []model.MonitorReport{{Running: 3, MaxReaders: 3, WaitsFor: waitsFor}}, false); (held != nil) != isHeld {
 			t.Errorf("with all messages locked and waiting for %q: got %+v", waitsFor, held)
 		}
 	}

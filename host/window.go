@@ -3,7 +3,7 @@ package host
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // The prefetch window: how many units a slot may hold. Throughput depends on the units per turn. With two readers of 8 slots, Redis spends a sixth less per message at 8 per
@@ -35,7 +35,7 @@ const (
 // A turn that gets fewer has found the queue empty, or messages of locked groups. Redis must move those to backlogs, which costs several times
 // as much, and a wider window would lock more groups. Each offered place costs Redis time even if it stays empty, so the next turn
 // offers only about twice what there was. Large bodies gain nothing from a larger turn.
-func widest(slots, offered int, units []*broker.Unit, waiting int64, stretch int) int {
+func widest(slots, offered int, units []*model.Unit, waiting int64, stretch int) int {
 	if got := countUnits(units); got < offered {
 		expected := 2*(got+int(min(waiting, int64(slots*windowUsual)))) + spareOffer
 		return min((expected+slots-1)/slots, windowUsual)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestWidest(t *testing.T) {
@@ -23,8 +24,8 @@ func TestWidest(t *testing.T) {
 		"a turn grows to 256 units":     {10, 160, 160, 1, 0, 25},
 		"a larger one does not grow":    {64, 1024, 1024, 1, 0, 16},
 	} {
-		unit := &broker.Unit{Messages: []broker.Message{{Body: make([]byte, c.body)}}}
-		if got := widest(c.slots, c.offered, slices.Repeat([]*broker.Unit{unit}, c.got), int64(c.waiting), 1); got != c.want {
+		unit := &model.Unit{Messages: []broker.Message{{Body: make([]byte, c.body)}}}
+		if got := widest(c.slots, c.offered, slices.Repeat([]*model.Unit{unit}, c.got), int64(c.waiting), 1); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}
@@ -32,7 +33,7 @@ func TestWidest(t *testing.T) {
 
 func TestARoundTripWidensOnlyTurnsOfPlainMessages(t *testing.T) {
 	for group, want := range map[string]int{"": 125, "s:1": 32} {
-		units := slices.Repeat([]*broker.Unit{{Group: group}}, 128)
+		units := slices.Repeat([]*model.Unit{{Group: group}}, 128)
 		if got := widest(8, len(units), units, 0, maxStretch); got != want {
 			t.Errorf("group %q: got %d, want %d", group, got, want)
 		}

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -93,7 +93,7 @@ func (h *Host) wireAttempts(m *monitor, p *PluginConfig, recorder Recorder) {
 func (h *Host) readersOf(m *monitor, p *PluginConfig) func(*readerControl) {
 	template := reader{
 		broker: h.cfg.Readers, queue: p.Queue, opening: h.opening, onUnknownQueue: h.restorer.request,
-		options: broker.ReaderOptions{Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: p.NoState, Share: true, Inbox: p.Database != nil},
+		options: model.ReaderOptions{Lease: h.cfg.Lease, HostName: h.cfg.Name, NoState: p.NoState, Share: true, Inbox: p.Database != nil},
 		deliverySetup: deliverySetup{
 			events: &m.activation, reports: &m.reporter, attemptsOf: m.attempts.of,
 			pace: &m.pace, latency: &m.latency, top: p.Top, batchWait: p.BatchWait,
@@ -109,7 +109,7 @@ func (h *Host) readersOf(m *monitor, p *PluginConfig) func(*readerControl) {
 }
 
 // maintained passes on the results of maintenance: attempts lost in host crashes to the observer, and queues with work to their monitors.
-func (h *Host) maintained(ctx context.Context, report *broker.MaintenanceReport) {
+func (h *Host) maintained(ctx context.Context, report *model.MaintenanceReport) {
 	o := h.cfg.Observer
 	dead := make(map[string]int)
 	for i := range report.DeadReaders {

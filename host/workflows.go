@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -31,21 +31,21 @@ func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Resul
 	code := &jobCode{attempts: a, plugin: p, inv: inv}
 	settlement, report, err := a.workflows.Deliver(ctx, workflow.Delivery{
 		Namespace: inv.Namespace, Queue: inv.Queue, Unit: inv.Unit, Code: code, Now: inv.Now, Trial: p.trial,
-		Check: func(ctx context.Context, e *broker.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
+		Check: func(ctx context.Context, e *model.Effect) error { return inv.Effects.CheckEffect(ctx, inv.Unit, e) },
 	})
 	res := code.ran
 	res.Workflow = report
 	if settlement.Verdict != res.Settlement.Verdict { // the rest of the handler's result belongs to the overruled verdict
 		res.Fault, res.Outage, res.CircuitOpen = nil, nil, false
 	}
-	if res.Settlement = settlement; broker.Unanswered(err) && ctx.Err() == nil {
+	if res.Settlement = settlement; model.Unanswered(err) && ctx.Err() == nil {
 		res.Fault = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 	}
 	return res
 }
 
 // Run implements workflow.Code. While a version cannot be loaded, its jobs are postponed.
-func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (broker.Settlement, string) {
+func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (model.Settlement, string) {
 	runner, inv := c.plugin.runner, c.inv
 	switch {
 	case digest == "":
@@ -71,7 +71,7 @@ func (c *jobCode) Run(ctx context.Context, digest string, call *workflow.Call) (
 }
 
 // Replay implements workflow.Replayer. The other job gets neither the attempt's transaction nor its output.
-func (c *jobCode) Replay(ctx context.Context, unit *broker.Unit, call *workflow.Call) broker.Settlement {
+func (c *jobCode) Replay(ctx context.Context, unit *model.Unit, call *workflow.Call) model.Settlement {
 	own := c.inv
 	c.ran = c.plugin.runner.Run(ctx, &Invocation{
 		Namespace: own.Namespace, Queue: own.Queue, Unit: unit, Attempt: 1, Digest: c.plugin.digest, Now: own.Now, Clock: own.Clock, Workflow: call,
@@ -92,14 +92,14 @@ func (a *attempts) preloadPinned(ctx context.Context, p *plugin, digest string) 
 	}
 }
 
-func (c *jobCode) unloadable(ctx context.Context, unit *broker.Unit, digest string, err error, hasLoaded bool) broker.Settlement {
+func (c *jobCode) unloadable(ctx context.Context, unit *model.Unit, digest string, err error, hasLoaded bool) model.Settlement {
 	if ctx.Err() != nil {
-		return broker.Settlement{Unit: unit, Verdict: broker.VerdictRelease}
+		return model.Settlement{Unit: unit, Verdict: model.VerdictRelease}
 	}
 	a := c.attempts
 	a.unloadable.add(digest, func(ctx context.Context) bool { return a.isRepaired(ctx, digest, hasLoaded) })
-	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; fix that, or upgrade the job", broker.ShortDigest(digest), err)
-	return broker.Settlement{Unit: unit, Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: text}
+	text := fmt.Sprintf("the workflow is pinned to version %s, which this host cannot run: %v; fix that, or upgrade the job", model.ShortDigest(digest), err)
+	return model.Settlement{Unit: unit, Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, FailText: text}
 }
 
 // Current implements workflow.Code.

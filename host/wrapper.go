@@ -6,7 +6,7 @@ import (
 	"iter"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Wrapper is embedded by a Runner that wraps others, the current version first. It passes on Digest, Close and every optional interface
@@ -125,7 +125,7 @@ func (w Wrapper) Version(inv *Invocation) string {
 }
 
 // Refused implements Versioned by delegating to the first runner.
-func (w Wrapper) Refused(u *broker.Unit) {
+func (w Wrapper) Refused(u *model.Unit) {
 	if r, ok := w[0].(Versioned); ok {
 		r.Refused(u)
 	}

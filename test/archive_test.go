@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
@@ -59,7 +60,7 @@ func (d archiveDesk) converse(bodies ...string) (handle string) {
 }
 
 func (d archiveDesk) end(handle string) string {
-	check(d.broker.End(d.ctx, handle, broker.Ending{Code: 9, Text: "größe"}, time.Minute))
+	check(d.broker.End(d.ctx, handle, model.Ending{Code: 9, Text: "größe"}, time.Minute))
 	return handle
 }
 
@@ -170,7 +171,7 @@ func TestDialogArchive(t *testing.T) {
 		d.end(handle)
 		must(d.movePage(d.archive))
 		d.server.Lose(d, written)
-		redistest.Eventually(d, "the second END", func() bool { return d.broker.End(d.ctx, handle, broker.Ending{}, 0) == nil })
+		redistest.Eventually(d, "the second END", func() bool { return d.broker.End(d.ctx, handle, model.Ending{}, 0) == nil })
 		for range 2 {
 			d.equal("the messages", d.bodies(handle, 0), "[a b lost by Redis]")
 			d.equal("conversations", len(d.list(api.ArchiveRequest{})), 1)

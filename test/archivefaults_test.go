@@ -10,35 +10,36 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
-func (d archiveDesk) commit(effects []broker.Effect) {
+func (d archiveDesk) commit(effects []model.Effect) {
 	must(d.broker.Send(d.ctx, "desk", broker.Outgoing{}))
-	trigger := must(d.broker.Receive(d.ctx, "desk", broker.ReceiveOptions{Wait: time.Minute}))[0]
-	check(must(d.broker.Settle(d.ctx, "desk", trigger.Token, broker.Settlement{Unit: trigger.Unit, Effects: effects})).Err)
+	trigger := must(d.broker.Receive(d.ctx, "desk", model.ReceiveOptions{Wait: time.Minute}))[0]
+	check(must(d.broker.Settle(d.ctx, "desk", trigger.Token, model.Settlement{Unit: trigger.Unit, Effects: effects})).Err)
 }
 
 // endMany commits n conversations of three messages, and ends both sides of each.
 func (d archiveDesk) endMany(n int) (handles []string) {
-	var effects []broker.Effect
+	var effects []model.Effect
 	for range n {
 		handle := must(d.broker.NewHandle("desk"))
-		effects = append(effects, broker.Effect{Kind: broker.EffectBegin, Conversation: handle, From: "desk", To: "far"})
+		effects = append(effects, model.Effect{Kind: model.EffectBegin, Conversation: handle, From: "desk", To: "far"})
 		for i := range 3 {
-			effects = append(effects, broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%s/%d", handle, i)}})
+			effects = append(effects, model.Effect{Kind: model.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%s/%d", handle, i)}})
 		}
-		handles, effects = append(handles, handle), append(effects, broker.Effect{Kind: broker.EffectEnd, Conversation: handle})
+		handles, effects = append(handles, handle), append(effects, model.Effect{Kind: model.EffectEnd, Conversation: handle})
 	}
 	d.commit(effects)
 	for n > 0 {
-		var ends []broker.TokenSettlement
-		for _, got := range must(d.broker.Receive(d.ctx, "far", broker.ReceiveOptions{Max: n, Top: 1, Wait: time.Minute})) {
-			end := broker.Effect{Kind: broker.EffectEnd, Conversation: got.Unit.Messages[0].Conversation}
-			ends = append(ends, broker.TokenSettlement{Token: got.Token, Settlement: broker.Settlement{Unit: got.Unit, Effects: []broker.Effect{end}}})
+		var ends []model.TokenSettlement
+		for _, got := range must(d.broker.Receive(d.ctx, "far", model.ReceiveOptions{Max: n, Top: 1, Wait: time.Minute})) {
+			end := model.Effect{Kind: model.EffectEnd, Conversation: got.Unit.Messages[0].Conversation}
+			ends = append(ends, model.TokenSettlement{Token: got.Token, Settlement: model.Settlement{Unit: got.Unit, Effects: []model.Effect{end}}})
 		}
 		for _, result := range must(d.broker.SettleMany(d.ctx, "far", ends)) {
 			check(result.Err)

@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 )
@@ -28,12 +29,12 @@ func (spanRunner) Close(context.Context) error { return nil }
 
 func (spanRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 	m, end := &inv.Unit.Messages[0], time.Now()
-	res := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictCommit}, Elapsed: time.Millisecond}
+	res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictCommit}, Elapsed: time.Millisecond}
 	switch m.MessageID {
 	case "slow":
 		res.Elapsed = time.Second
 	case "fails":
-		res.Settlement = broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Declined"}
+		res.Settlement = model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Declined"}
 	}
 	res.Spans = []host.GuestSpan{{Name: "book", Start: end.Add(-res.Elapsed), End: end, Attributes: []attribute.KeyValue{attribute.String("customer", string(m.Body))}}}
 	res.Statements = []host.SQLCall{{Text: "SELECT 1", Start: end.Add(-res.Elapsed), End: end, Span: 1}}
@@ -58,7 +59,7 @@ func TestAttemptsAreListedAndTracedWithoutACollector(t *testing.T) {
 		for _, m := range [][3]string{{"quick", "Book", "ada"}, {"slow", "Book", "bob"}, {"fails", "Refund", "ada"}} {
 			must(c.Broker().Send(ctx, "in", broker.Outgoing{MessageID: m[0], Type: m[1], Body: []byte(m[2])}))
 		}
-		crash := broker.Step{Kind: broker.StepAttempt, At: time.Now().Add(-time.Hour), Queue: "manual", MessageID: "crashed", Reason: broker.ReasonHostCrash}
+		crash := broker.Step{Kind: model.StepAttempt, At: time.Now().Add(-time.Hour), Queue: "manual", MessageID: "crashed", Reason: model.ReasonHostCrash}
 		if err := c.Broker().KeepSteps(ctx, []broker.Step{crash}); err != nil {
 			t.Fatal(err)
 		}

@@ -26,6 +26,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -210,7 +211,7 @@ func (x *attemptRig) wantOneOfEach(told []string) {
 			t.Errorf("the consumer was told %q, but the span is %s", told[i], s.SpanContext.SpanID())
 		}
 		took, reason := s.EndTime.Sub(s.StartTime), attributeOf(s, "error.type")
-		if told != nil && x.name == "lost lock" && (reason != broker.ReasonLeaseLost || took <= 0) {
+		if told != nil && x.name == "lost lock" && (reason != model.ReasonLeaseLost || took <= 0) {
 			t.Errorf("the lock expired after %v with %q", took, reason)
 		}
 	}
@@ -275,7 +276,7 @@ func TestAGoConsumerWorksInTheSpanOfItsAttempt(t *testing.T) {
 	}
 	check(telemetry.Shutdown(ctx))
 	spans := x.named("process in")
-	if len(spans) != 2 || attributeOf(spans[0], "error.type") != broker.ReasonLeaseLost || !spans[1].SpanContext.Equal(inside) {
+	if len(spans) != 2 || attributeOf(spans[0], "error.type") != model.ReasonLeaseLost || !spans[1].SpanContext.Equal(inside) {
 		t.Errorf("want a lost lock, and then the span %s; got %+v", inside.SpanID(), spans)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
@@ -61,10 +62,10 @@ func startFanOutHost(t *testing.T, url string) (kill func()) {
 
 // consumeSome completes up to most messages of a queue, and returns them.
 func consumeSome(c *parley.Client, queue string, most int) (messages []broker.Message) {
-	var settlements []broker.TokenSettlement
-	for _, d := range must(c.Broker().Receive(ctx, queue, broker.ReceiveOptions{Max: most, Top: most, Wait: 100 * time.Millisecond})) {
+	var settlements []model.TokenSettlement
+	for _, d := range must(c.Broker().Receive(ctx, queue, model.ReceiveOptions{Max: most, Top: most, Wait: 100 * time.Millisecond})) {
 		messages = append(messages, d.Unit.Messages[0])
-		settlements = append(settlements, broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}})
+		settlements = append(settlements, model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}})
 	}
 	if len(settlements) > 0 {
 		must(c.Broker().SettleMany(ctx, queue, settlements))

@@ -17,6 +17,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/plugin/rollout"
 	"parley/internal/runner/postgres"
 	"parley/internal/server"
@@ -82,9 +83,9 @@ func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
 		fail            func(*parley.Message) error
 		batches, reason string
 	}{
-		"retry":               {func(m *parley.Message) error { return m.Retry(errors.New("no")) }, "a+bad+c bad", broker.ReasonMaxDeliveryCount},
+		"retry":               {func(m *parley.Message) error { return m.Retry(errors.New("no")) }, "a+bad+c bad", model.ReasonMaxDeliveryCount},
 		"dead letter":         {func(m *parley.Message) error { return m.DeadLetter("Bad", "") }, "a+bad+c", "Bad"},
-		"error":               {func(*parley.Message) error { return errors.New("no") }, "a+bad+c a bad c", broker.ReasonMaxDeliveryCount},
+		"error":               {func(*parley.Message) error { return errors.New("no") }, "a+bad+c a bad c", model.ReasonMaxDeliveryCount},
 		"error of DeadLetter": {func(*parley.Message) error { return parley.DeadLetter("Bad", "") }, "a+bad+c a bad c", "Bad"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,29 +117,29 @@ func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
 type settling struct {
 	host.Runner
 	digest  string
-	effects func(*broker.Unit) []broker.Effect
+	effects func(*model.Unit) []model.Effect
 }
 
 func (s settling) Digest() string { return s.digest }
 
 func (s settling) Run(_ context.Context, inv *host.Invocation) host.Result {
-	return host.Result{Settlement: broker.Settlement{Unit: inv.Unit, Effects: s.effects(inv.Unit)}}
+	return host.Result{Settlement: model.Settlement{Unit: inv.Unit, Effects: s.effects(inv.Unit)}}
 }
 
 func TestTheStableVersionGetsOnlyTheMessagesThatACanaryFails(t *testing.T) {
 	t.Parallel()
-	bury := broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad"}
-	impossible := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
-	allFailed := broker.Tally{Units: 3, Failed: 3, FailedPairs: 6, FailedAlong: 2}
+	bury := model.Effect{Kind: model.EffectDeadLetter, Index: 1, Reason: "Bad"}
+	impossible := model.Effect{Kind: model.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
+	allFailed := model.Tally{Units: 3, Failed: 3, FailedPairs: 6, FailedAlong: 2}
 	for name, c := range map[string]struct {
-		effects []broker.Effect
+		effects []model.Effect
 		stable  string
-		counts  broker.Tally
+		counts  model.Tally
 	}{
-		"a dead letter":                  {[]broker.Effect{bury}, "b", broker.Tally{Units: 3, Failed: 1}},
-		"a rejected commit":              {[]broker.Effect{impossible}, "abc", allFailed},
-		"a retry, and a rejected commit": {[]broker.Effect{{Kind: broker.EffectRetry, Index: 1}, impossible}, "abc", allFailed},
-		"a dead letter, and a write":     {[]broker.Effect{bury, impossible}, "abc", broker.Tally{Units: 3, Failed: 1, Discarded: 2}},
+		"a dead letter":                  {[]model.Effect{bury}, "b", model.Tally{Units: 3, Failed: 1}},
+		"a rejected commit":              {[]model.Effect{impossible}, "abc", allFailed},
+		"a retry, and a rejected commit": {[]model.Effect{{Kind: model.EffectRetry, Index: 1}, impossible}, "abc", allFailed},
+		"a dead letter, and a write":     {[]model.Effect{bury, impossible}, "abc", model.Tally{Units: 3, Failed: 1, Discarded: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -147,10 +148,10 @@ func TestTheStableVersionGetsOnlyTheMessagesThatACanaryFails(t *testing.T) {
 				Queue: "in", Top: 3, BatchWait: new(time.Minute), Concurrency: 1, Handler: new(batchLog).around(nil),
 			})
 			native := must(s.Host().SetRunner("in", settling{}))
-			canary := rollout.NewCanary(settling{native, "old", func(u *broker.Unit) []broker.Effect {
+			canary := rollout.NewCanary(settling{native, "old", func(u *model.Unit) []model.Effect {
 				ran <- u.Messages[0].MessageID
 				return nil
-			}}, settling{native, "new", func(*broker.Unit) []broker.Effect { return slices.Clone(c.effects) }}, 1)
+			}}, settling{native, "new", func(*model.Unit) []model.Effect { return slices.Clone(c.effects) }}, 1)
 			must(s.Host().SetRunner("in", canary))
 			for _, id := range []string{"a", "b", "c"} {
 				x.send(id, "", nil)

@@ -13,6 +13,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/pgtest"
@@ -56,7 +57,7 @@ func BenchmarkDatabasePlugins(b *testing.B) {
 				must(c.Broker().Send(b.Context(), queue, jobs...))
 			}
 			for _, queue := range queues {
-				var page broker.JobPage
+				var page model.JobPage
 				for len(page.Jobs) < jobsEach {
 					<-time.After(10 * time.Millisecond)
 					page = must(c.Broker().ListJobs(b.Context(), queue, broker.JobCompleted, "", jobsEach))

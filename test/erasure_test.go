@@ -15,6 +15,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
@@ -221,7 +222,7 @@ services: [{name: desk, queue: desk}, {name: far, queue: far, contracts: [DEFAUL
 			half := must(d.admin.ForgetDialog(d.ctx, spell(e)))
 			d.equal("the side that has ended", half.Handles, []string{e.Handle})
 			d.says("the other side", half.Left, e.FarHandle+` on queue "far" has not ended`)
-			check(d.broker.End(d.ctx, e.FarHandle, broker.Ending{}, time.Minute))
+			check(d.broker.End(d.ctx, e.FarHandle, model.Ending{}, time.Minute))
 			d.equal("the other side, once it has ended", must(d.admin.ForgetDialog(d.ctx, spell(e))), api.ForgottenDialog{Handles: []string{e.FarHandle}})
 			_, err = d.admin.ForgetDialog(d.ctx, spell(e))
 			d.equal("a repeat finds nothing", errors.Is(err, broker.ErrUnknownConversation), true)

@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
@@ -39,13 +40,13 @@ func openSmallRedis(t *testing.T, url, queues string) smallRedis {
 
 func (r smallRedis) pass(d time.Duration) { r.ahead.Add(int64(d)) }
 
-func (r smallRedis) start(queue, id string) broker.Delivery {
+func (r smallRedis) start(queue, id string) model.Delivery {
 	must(r.Send(r.Context(), queue, broker.Outgoing{MessageID: id}))
-	return must(r.Receive(r.Context(), queue, broker.ReceiveOptions{Max: 1, Top: 1}))[0]
+	return must(r.Receive(r.Context(), queue, model.ReceiveOptions{Max: 1, Top: 1}))[0]
 }
 
-func (r smallRedis) complete(queue string, d broker.Delivery, result []byte) {
-	settlement := broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectJobResult, Queue: queue, Value: result}}}
+func (r smallRedis) complete(queue string, d model.Delivery, result []byte) {
+	settlement := model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectJobResult, Queue: queue, Value: result}}}
 	must(r.Settle(r.Context(), queue, d.Token, settlement))
 }
 
@@ -122,7 +123,7 @@ func TestAHostThatStartsOnAFullRedisIsListed(t *testing.T) {
 	server := redistest.Start(t)
 	r := openSmallRedis(t, server.URL(), "[{name: in}]")
 	limitMemory(t, server, 1000)
-	check(r.PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "in", Plugin: "p"}}}, time.Minute))
+	check(r.PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "in", Plugin: "p"}}}, time.Minute))
 	if hosts := must(r.ListHosts(t.Context())); len(hosts) != 1 || len(hosts[0].Monitors) != 1 || hosts[0].Monitors[0].Plugin != "p" {
 		t.Errorf("got %+v", hosts)
 	}
@@ -141,8 +142,8 @@ func TestACallThatFindsRedisFullOfHistoryMakesRoom(t *testing.T) {
 			}
 			job := r.start("in", "")
 			for sequence := range int64(10) {
-				report := broker.JobReport{Token: job.Token, Output: &broker.JobAppend{Sequence: sequence + 1, Chunk: make([]byte, 100_000)}}
-				check(must(r.ReportJobs(t.Context(), "in", []broker.JobReport{report}))[0])
+				report := model.JobReport{Token: job.Token, Output: &broker.JobAppend{Sequence: sequence + 1, Chunk: make([]byte, 100_000)}}
+				check(must(r.ReportJobs(t.Context(), "in", []model.JobReport{report}))[0])
 			}
 			if kept := r.history("in"); kept.Count == 0 || kept.Count+kept.EvictedEarly["maxmemory"] != 100 {
 				t.Errorf("the history is %+v", kept)
@@ -194,7 +195,7 @@ func TestHistoryIncludesInputsAndCountsThoseDropped(t *testing.T) {
 	r := openSmallRedis(t, redistest.Start(t).URL(), "[{name: in, jobs: {max_finished_bytes: 350KiB}}]")
 	for i := range 8 {
 		must(r.Send(t.Context(), "in", broker.Outgoing{MessageID: fmt.Sprint(i), Body: make([]byte, 100_000)}))
-		r.complete("in", must(r.Receive(t.Context(), "in", broker.ReceiveOptions{Max: 1, Top: 1}))[0], nil)
+		r.complete("in", must(r.Receive(t.Context(), "in", model.ReceiveOptions{Max: 1, Top: 1}))[0], nil)
 	}
 	if kept := r.history("in"); kept.Count != 8 || kept.Bytes/100_000 != 3 || kept.EvictedEarly["input_only"] != 5 {
 		t.Errorf("the history is %+v", kept)
@@ -216,14 +217,14 @@ func TestDeletingAPluginFreesOnlyItsOwnModules(t *testing.T) {
 	server := redistest.Start(t)
 	c, ctx := openAt(t, server.URL()), t.Context()
 	a, b := admin.New(c), c.Broker()
-	store := func(code string) broker.DeployedVersion {
-		return broker.DeployedVersion{Digest: must(b.StoreModule(ctx, []byte(code)))}
+	store := func(code string) model.DeployedVersion {
+		return model.DeployedVersion{Digest: must(b.StoreModule(ctx, []byte(code)))}
 	}
 	own, shared, pinned := store("own"), store("shared"), store("pinned")
-	for name, history := range map[string][]broker.DeployedVersion{"old": {own, shared, pinned}, "other": {shared}} {
-		must(b.ChangeDeployment(ctx, broker.Deployment{Plugin: name}, broker.Deployment{Plugin: name, Digest: history[0].Digest, History: history}))
+	for name, history := range map[string][]model.DeployedVersion{"old": {own, shared, pinned}, "other": {shared}} {
+		must(b.ChangeDeployment(ctx, model.Deployment{Plugin: name}, model.Deployment{Plugin: name, Digest: history[0].Digest, History: history}))
 	}
-	check(b.HoldVersion(ctx, broker.HeldVersion{Queue: "in", DeployedVersion: pinned}))
+	check(b.HoldVersion(ctx, model.HeldVersion{Queue: "in", DeployedVersion: pinned}))
 	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: "queues: [{name: in}]"})
 	s.HandleFunc("in", func(context.Context, *parley.Message) error { return nil })
 	startServer(t, s)
@@ -231,7 +232,7 @@ func TestDeletingAPluginFreesOnlyItsOwnModules(t *testing.T) {
 	if err := a.DeletePlugin(ctx, "in"); !errors.Is(err, broker.ErrInUse) {
 		t.Errorf("deleting a plugin that runs: %v", err)
 	}
-	if err := b.DeleteDeployment(ctx, broker.Deployment{Plugin: "old", Revision: 7}); !errors.Is(err, broker.ErrDeployedMeanwhile) {
+	if err := b.DeleteDeployment(ctx, model.Deployment{Plugin: "old", Revision: 7}); !errors.Is(err, broker.ErrDeployedMeanwhile) {
 		t.Errorf("deleting another revision: %v", err)
 	}
 	limitMemory(t, server, 1000)
@@ -255,12 +256,12 @@ func TestJoinedOutputIsSmallAndEveryEarlierPositionResumes(t *testing.T) {
 			r := openSmallRedis(t, url, "[{name: in, jobs: {}}]")
 			job := r.start("in", "a")
 			for i := range tokens {
-				report := broker.JobReport{Token: job.Token, Output: &broker.JobAppend{Sequence: int64(i + 1), Chunk: fmt.Appendf(nil, "%d ", i)}}
-				check(must(r.ReportJobs(t.Context(), "in", []broker.JobReport{report}))[0])
+				report := model.JobReport{Token: job.Token, Output: &broker.JobAppend{Sequence: int64(i + 1), Chunk: fmt.Appendf(nil, "%d ", i)}}
+				check(must(r.ReportJobs(t.Context(), "in", []model.JobReport{report}))[0])
 			}
 			r.complete("in", job, []byte("1"))
-			read := func(after string) (events []broker.JobOutput, text string) {
-				events = must(r.JobOutput(t.Context(), broker.JobOutputRead{Queue: "in", ID: "a", After: after})).Events
+			read := func(after string) (events []model.JobOutput, text string) {
+				events = must(r.JobOutput(t.Context(), model.JobOutputRead{Queue: "in", ID: "a", After: after})).Events
 				for _, e := range events {
 					if e.Type != broker.OutputChunk {
 						text += "<" + string(e.Type) + ">"
@@ -377,8 +378,8 @@ func TestMemoryUsageTellsTheKindsOfDataApart(t *testing.T) {
 	}
 	redistest.Eventually(t, "all are dead", func() bool { return must(c.Broker().Queue(ctx, "dead")).Counts.DeadLetter == each })
 	digest := must(c.Broker().StoreModule(ctx, make([]byte, each*size)))
-	version := []broker.DeployedVersion{{Digest: digest, Bytes: each * size}}
-	must(c.Broker().ChangeDeployment(ctx, broker.Deployment{Plugin: "p"}, broker.Deployment{Plugin: "p", Digest: digest, History: version}))
+	version := []model.DeployedVersion{{Digest: digest, Bytes: each * size}}
+	must(c.Broker().ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p", Digest: digest, History: version}))
 	usage := must(admin.New(c).MemoryUsage(ctx))
 	for _, q := range usage.Queues {
 		part := map[string]int64{"flows": q.WorkflowBytes, "done": q.HistoryBytes, "dead": q.DeadLetterBytes, "later": q.BacklogBytes, "": q.ModuleBytes}[q.Queue]

@@ -12,6 +12,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
@@ -56,7 +57,7 @@ type outputWorker struct {
 }
 
 func lockWritingJob(t *testing.T, c *parley.Client) outputWorker {
-	return outputWorker{c, must(c.Broker().Receive(t.Context(), "in", broker.ReceiveOptions{Max: 1, Wait: time.Minute}))[0].Token}
+	return outputWorker{c, must(c.Broker().Receive(t.Context(), "in", model.ReceiveOptions{Max: 1, Wait: time.Minute}))[0].Token}
 }
 
 func (w outputWorker) write(sequence int64, chunk string) error {
@@ -159,7 +160,7 @@ func TestOutputIsCapped(t *testing.T) {
 	startWritingJob(t, c, "jobs: {}", nil)
 	for d, err := range c.Messages(t.Context(), "in") {
 		check(err)
-		check(d.Output([]byte("first" + strings.Repeat(".", broker.MaxJobOutput))))
+		check(d.Output([]byte("first" + strings.Repeat(".", model.MaxJobOutput))))
 		check(d.Output([]byte("last")))
 		check(d.Complete(t.Context()))
 		break
@@ -181,11 +182,11 @@ func TestDiscardedOutputIsCappedToo(t *testing.T) {
 func wantOutputAfterFullAttempts(t *testing.T, failures int, lastAttempt string) {
 	c := openOwnRedis(t)
 	startWritingJob(t, c, "jobs: {}, max_delivery_count: 20", nil)
-	const chunksToTheLimit = broker.MaxJobOutput / broker.MaxJobOutputChunk
+	const chunksToTheLimit = model.MaxJobOutput / model.MaxJobOutputChunk
 	attempt := func(chunks int64, end api.Action) {
 		w := lockWritingJob(t, c)
 		for n := range chunks {
-			check(w.write(n+1, strings.Repeat(".", broker.MaxJobOutputChunk)))
+			check(w.write(n+1, strings.Repeat(".", model.MaxJobOutputChunk)))
 		}
 		check(w.write(chunks+1, "whole"))
 		w.settle(end)

@@ -9,6 +9,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 var goodVersion, badVersion = strings.Repeat("600d", 16), strings.Repeat("bad0", 16)
@@ -19,29 +20,29 @@ func (d jobDesk) endByVersions() {
 	for _, id := range ids {
 		d.start(parley.Outgoing{MessageID: id})
 	}
-	reader := must(d.client.Broker().OpenReader(d.ctx, "in", broker.ReaderOptions{Slots: len(ids), Limit: len(ids)}))
+	reader := must(d.client.Broker().OpenReader(d.ctx, "in", model.ReaderOptions{Slots: len(ids), Limit: len(ids)}))
 	defer func() { check(reader.Close(d.ctx)) }()
-	var turn broker.TurnRequest
+	var turn model.TurnRequest
 	for slot := range ids {
 		turn.Free = append(turn.Free, slot)
 	}
 	turn.Empty, turn.Top = len(ids), 1
 	units := must(reader.Turn(d.ctx, turn)).Units
 	d.equal("delivered", len(units), len(ids))
-	turn = broker.TurnRequest{Top: 1}
+	turn = model.TurnRequest{Top: 1}
 	for _, unit := range units {
 		version, what, _ := strings.Cut(unit.Messages[0].MessageID, "-")
-		s := broker.Settlement{Unit: unit}
+		s := model.Settlement{Unit: unit}
 		if version != "unknown" {
-			s.Ran = &broker.Ran{Digest: map[string]string{"good": goodVersion, "bad": badVersion}[version]}
+			s.Ran = &model.Ran{Digest: map[string]string{"good": goodVersion, "bad": badVersion}[version]}
 		}
 		switch what {
 		case "rejects":
-			s.Effects = []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "Declined"}}
+			s.Effects = []model.Effect{{Kind: model.EffectDeadLetter, Reason: "Declined"}}
 		case "throws":
-			s.Verdict, s.FailReason = broker.VerdictRollback, broker.ReasonHandlerError
+			s.Verdict, s.FailReason = model.VerdictRollback, model.ReasonHandlerError
 		case "is-refused":
-			s.Effects = []broker.Effect{{Kind: broker.EffectEnd, Conversation: "00000000-0000-4000-8000-000000000000"}}
+			s.Effects = []model.Effect{{Kind: model.EffectEnd, Conversation: "00000000-0000-4000-8000-000000000000"}}
 		}
 		turn.Settle = append(turn.Settle, s)
 	}
@@ -86,12 +87,12 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 func TestAJobIsFoundByTheVersionThatFailedAnAttempt(t *testing.T) {
 	d := newJobDesk(t, "[{name: in, jobs: {}, retry: {initial: 0s}}]")
 	d.start(parley.Outgoing{MessageID: "tried"})
-	reader := must(d.client.Broker().OpenReader(d.ctx, "in", broker.ReaderOptions{Slots: 1, Limit: 1}))
+	reader := must(d.client.Broker().OpenReader(d.ctx, "in", model.ReaderOptions{Slots: 1, Limit: 1}))
 	defer func() { check(reader.Close(d.ctx)) }()
-	canary := broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Trial: true, Ran: &broker.Ran{Digest: badVersion}}
-	for _, s := range []broker.Settlement{canary, {Ran: &broker.Ran{Digest: goodVersion}}} {
-		s.Unit = must(reader.Turn(d.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
-		must(reader.Turn(d.ctx, broker.TurnRequest{Top: 1, Settle: []broker.Settlement{s}}))
+	canary := model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, Trial: true, Ran: &model.Ran{Digest: badVersion}}
+	for _, s := range []model.Settlement{canary, {Ran: &model.Ran{Digest: goodVersion}}} {
+		s.Unit = must(reader.Turn(d.ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
+		must(reader.Turn(d.ctx, model.TurnRequest{Top: 1, Settle: []model.Settlement{s}}))
 		ids, _ := d.search(d.ctx, api.JobFilter{Version: "bad0"})
 		d.equal("found", ids, "[tried]")
 	}

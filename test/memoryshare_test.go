@@ -20,6 +20,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -28,7 +29,7 @@ const runaway = "t-runaway"
 
 // habit stages the effects of one attempt. The rig adds a send that causes the next attempt.
 type habit struct {
-	stage     func(inv *host.Invocation) []broker.Effect
+	stage     func(inv *host.Invocation) []model.Effect
 	hasJobs   bool
 	isPlain   bool                           // its messages have no session
 	limit     int64                          // of Redis; 0: 32 MiB
@@ -37,8 +38,8 @@ type habit struct {
 	notStaged string                         // why no handler can stage it
 }
 
-func repeated(times int, stage func(inv *host.Invocation) []broker.Effect) func(*host.Invocation) []broker.Effect {
-	return func(inv *host.Invocation) (all []broker.Effect) {
+func repeated(times int, stage func(inv *host.Invocation) []model.Effect) func(*host.Invocation) []model.Effect {
+	return func(inv *host.Invocation) (all []model.Effect) {
 		for range times {
 			all = append(all, stage(inv)...)
 		}
@@ -46,15 +47,15 @@ func repeated(times int, stage func(inv *host.Invocation) []broker.Effect) func(
 	}
 }
 
-func staging(effect func() broker.Effect) func(*host.Invocation) []broker.Effect {
-	return repeated(20, func(*host.Invocation) []broker.Effect { return []broker.Effect{effect()} })
+func staging(effect func() model.Effect) func(*host.Invocation) []model.Effect {
+	return repeated(20, func(*host.Invocation) []model.Effect { return []model.Effect{effect()} })
 }
 
 // onNewDialogs begins dialogs with a service whose queue nothing consumes, and stages one more effect on each.
-func onNewDialogs(then broker.Effect) func(*host.Invocation) []broker.Effect {
-	return repeated(10, func(inv *host.Invocation) []broker.Effect {
-		all, next := []broker.Effect{{Kind: broker.EffectBegin, Conversation: must(inv.Effects.NewHandle(runaway)), From: "own", To: "far"}}, then
-		if next.Conversation = all[0].Conversation; next.Kind == broker.EffectMove {
+func onNewDialogs(then model.Effect) func(*host.Invocation) []model.Effect {
+	return repeated(10, func(inv *host.Invocation) []model.Effect {
+		all, next := []model.Effect{{Kind: model.EffectBegin, Conversation: must(inv.Effects.NewHandle(runaway)), From: "own", To: "far"}}, then
+		if next.Conversation = all[0].Conversation; next.Kind == model.EffectMove {
 			next.Group = must(inv.Effects.NewHandle(runaway))
 		}
 		if next.Kind != 0 {
@@ -64,60 +65,60 @@ func onNewDialogs(then broker.Effect) func(*host.Invocation) []broker.Effect {
 	})
 }
 
-func once(effect broker.Effect) func(*host.Invocation) []broker.Effect {
-	return func(*host.Invocation) []broker.Effect { return []broker.Effect{effect} }
+func once(effect model.Effect) func(*host.Invocation) []model.Effect {
+	return func(*host.Invocation) []model.Effect { return []model.Effect{effect} }
 }
 
 var largeValue = make([]byte, 100_000)
 
-// habits has one for each broker.EffectKind, by its name. A suffix marks another use of a kind.
+// habits has one for each model.EffectKind, by its name. A suffix marks another use of a kind.
 var habits = map[string]habit{
-	"EffectSendTo": {keeps: runaway, stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
+	"EffectSendTo": {keeps: runaway, stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
 	})},
-	"EffectSendTo a shared queue": {keeps: "shared", stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue[:1000]}}
+	"EffectSendTo a shared queue": {keeps: "shared", stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue[:1000]}}
 	})},
-	"EffectSendTo a bounded queue":   {keeps: "bounded", stage: staging(func() broker.Effect { return broker.Effect{Kind: broker.EffectSendTo, Queue: "bounded"} })},
-	"EffectSendTo in large messages": {keeps: "shared", stage: once(broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}})},
-	"EffectSendTo a topic, delayed": {keeps: "news", stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: "news", Message: broker.Outgoing{Delay: time.Hour}}
+	"EffectSendTo a bounded queue":   {keeps: "bounded", stage: staging(func() model.Effect { return model.Effect{Kind: model.EffectSendTo, Queue: "bounded"} })},
+	"EffectSendTo in large messages": {keeps: "shared", stage: once(model.Effect{Kind: model.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}})},
+	"EffectSendTo a topic, delayed": {keeps: "news", stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectSendTo, Queue: "news", Message: broker.Outgoing{Delay: time.Hour}}
 	})},
-	"EffectSendTo as jobs": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
+	"EffectSendTo as jobs": {keeps: runaway, hasJobs: true, stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectSendTo, Queue: runaway, Message: broker.Outgoing{Delay: time.Hour}}
 	})},
-	"EffectBegin":       {keeps: runaway, stage: onNewDialogs(broker.Effect{})},
-	"EffectSend":        {keeps: "shared", stage: onNewDialogs(broker.Effect{Kind: broker.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
-	"EffectEnd":         {stage: onNewDialogs(broker.Effect{Kind: broker.EffectEnd})},
-	"EffectTimer":       {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectTimer, After: time.Hour})},
-	"EffectCancelTimer": {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectCancelTimer})},
-	"EffectMove":        {keeps: runaway, stage: onNewDialogs(broker.Effect{Kind: broker.EffectMove})},
-	"EffectPutState":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectPutState, Key: "cart", Value: largeValue})},
-	"EffectDeleteState": {stage: once(broker.Effect{Kind: broker.EffectDeleteState, Key: "cart"})},
-	"EffectCommandEnd": {stage: func(inv *host.Invocation) []broker.Effect {
-		return []broker.Effect{{Kind: broker.EffectCommandEnd, Queue: "shared", Conversation: must(inv.Effects.NewHandle("shared")), Code: 1, Text: "no"}}
+	"EffectBegin":       {keeps: runaway, stage: onNewDialogs(model.Effect{})},
+	"EffectSend":        {keeps: "shared", stage: onNewDialogs(model.Effect{Kind: model.EffectSend, Message: broker.Outgoing{Body: largeValue[:5000]}})},
+	"EffectEnd":         {stage: onNewDialogs(model.Effect{Kind: model.EffectEnd})},
+	"EffectTimer":       {keeps: runaway, stage: onNewDialogs(model.Effect{Kind: model.EffectTimer, After: time.Hour})},
+	"EffectCancelTimer": {keeps: runaway, stage: onNewDialogs(model.Effect{Kind: model.EffectCancelTimer})},
+	"EffectMove":        {keeps: runaway, stage: onNewDialogs(model.Effect{Kind: model.EffectMove})},
+	"EffectPutState":    {keeps: runaway, stage: once(model.Effect{Kind: model.EffectPutState, Key: "cart", Value: largeValue})},
+	"EffectDeleteState": {stage: once(model.Effect{Kind: model.EffectDeleteState, Key: "cart"})},
+	"EffectCommandEnd": {stage: func(inv *host.Invocation) []model.Effect {
+		return []model.Effect{{Kind: model.EffectCommandEnd, Queue: "shared", Conversation: must(inv.Effects.NewHandle("shared")), Code: 1, Text: "no"}}
 	}},
-	"EffectCommandEnable": {stage: once(broker.Effect{Kind: broker.EffectCommandEnable, Queue: "shared"})},
-	"EffectDeadLetter":    {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Bad", Text: strings.Repeat("x", 4000)})},
-	"EffectDefer":         {keeps: runaway, stage: once(broker.Effect{Kind: broker.EffectDefer})},
-	"EffectRetry":         {keeps: runaway, isPlain: true, stage: once(broker.Effect{Kind: broker.EffectRetry, Text: strings.Repeat("x", 4000), After: time.Hour})},
+	"EffectCommandEnable": {stage: once(model.Effect{Kind: model.EffectCommandEnable, Queue: "shared"})},
+	"EffectDeadLetter":    {keeps: runaway, stage: once(model.Effect{Kind: model.EffectDeadLetter, Reason: "Bad", Text: strings.Repeat("x", 4000)})},
+	"EffectDefer":         {keeps: runaway, stage: once(model.Effect{Kind: model.EffectDefer})},
+	"EffectRetry":         {keeps: runaway, isPlain: true, stage: once(model.Effect{Kind: model.EffectRetry, Text: strings.Repeat("x", 4000), After: time.Hour})},
 	"EffectReceipt":       {notStaged: "the host puts it in the place of other effects"},
-	"EffectJobResult":     {hasJobs: true, stage: once(broker.Effect{Kind: broker.EffectJobResult, Queue: runaway, Value: largeValue[:100]})},
+	"EffectJobResult":     {hasJobs: true, stage: once(model.Effect{Kind: model.EffectJobResult, Queue: runaway, Value: largeValue[:100]})},
 	"EffectJournal":       {keeps: runaway, hasJobs: true, stage: once(waitingWith(make([]byte, 300_000)))},
-	"EffectChild": {keeps: runaway, hasJobs: true, stage: func(*host.Invocation) []broker.Effect {
-		child := broker.Effect{Kind: broker.EffectChild, From: runaway, Queue: runaway, Text: broker.ChildStart, Message: broker.Outgoing{MessageID: rand.Text()}}
-		return []broker.Effect{child, waitingWith(largeValue[:1000])}
+	"EffectChild": {keeps: runaway, hasJobs: true, stage: func(*host.Invocation) []model.Effect {
+		child := model.Effect{Kind: model.EffectChild, From: runaway, Queue: runaway, Text: model.ChildStart, Message: broker.Outgoing{MessageID: rand.Text()}}
+		return []model.Effect{child, waitingWith(largeValue[:1000])}
 	}},
-	"EffectSignal": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectSignal, Queue: runaway, Text: "go", Message: broker.Outgoing{MessageID: rand.Text()}}
+	"EffectSignal": {keeps: runaway, hasJobs: true, stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectSignal, Queue: runaway, Text: "go", Message: broker.Outgoing{MessageID: rand.Text()}}
 	})},
-	"EffectCancelJob": {keeps: runaway, hasJobs: true, stage: staging(func() broker.Effect {
-		return broker.Effect{Kind: broker.EffectCancelJob, Queue: runaway, Message: broker.Outgoing{MessageID: rand.Text()}}
+	"EffectCancelJob": {keeps: runaway, hasJobs: true, stage: staging(func() model.Effect {
+		return model.Effect{Kind: model.EffectCancelJob, Queue: runaway, Message: broker.Outgoing{MessageID: rand.Text()}}
 	})},
 }
 
-func waitingWith(page []byte) broker.Effect {
-	return broker.Effect{Kind: broker.EffectJournal, Queue: runaway, Journal: &broker.JournalCommit{Page: page, Pages: 1, Bytes: len(page), Position: "a", WaitsFor: "a signal"}}
+func waitingWith(page []byte) model.Effect {
+	return model.Effect{Kind: model.EffectJournal, Queue: runaway, Journal: &model.JournalCommit{Page: page, Pages: 1, Bytes: len(page), Position: "a", WaitsFor: "a signal"}}
 }
 
 func TestEveryEffectHasAHabit(t *testing.T) {
@@ -130,7 +131,7 @@ func TestEveryEffectHasAHabit(t *testing.T) {
 			}
 		}
 	}
-	if len(kinds) < int(broker.EffectRetry) {
+	if len(kinds) < int(model.EffectRetry) {
 		t.Fatalf("found only the kinds %v", kinds)
 	}
 	for _, kind := range kinds {
@@ -159,8 +160,8 @@ func (habitRunner) Close(context.Context) error { return nil }
 
 func (r habitRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 	r.attempts.Add(1)
-	effects := append([]broker.Effect{{Kind: broker.EffectSendTo, Queue: runaway, Message: r.next()}}, r.habit.stage(inv)...)
-	return host.Result{Settlement: broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit, Effects: effects}}
+	effects := append([]model.Effect{{Kind: model.EffectSendTo, Queue: runaway, Message: r.next()}}, r.habit.stage(inv)...)
+	return host.Result{Settlement: model.Settlement{Unit: inv.Unit, Verdict: model.VerdictCommit, Effects: effects}}
 }
 
 func (r *crowdedRedis) next() broker.Outgoing {
@@ -197,7 +198,7 @@ func startCrowdedRedis(t *testing.T, h habit) *crowdedRedis {
 	}
 	must(r.Apply(t.Context(), definitions, false))
 	for _, name := range []string{runaway, "t-good"} {
-		check(r.TemplatePlugins().Create(t.Context(), broker.Deployment{Plugin: name}, broker.Deployment{Plugin: name, Own: &broker.OwnValues{Stamp: "1"}}))
+		check(r.TemplatePlugins().Create(t.Context(), model.Deployment{Plugin: name}, model.Deployment{Plugin: name, Own: &model.OwnValues{Stamp: "1"}}))
 	}
 	if !h.hasJobs {
 		definitions.Services = []broker.Service{{Name: "own", Queue: runaway}, {Name: "far", Queue: "shared", Contracts: []string{broker.ContractDefault}}}
@@ -309,8 +310,8 @@ func TestAPluginThatOutgrowsItsShareWaitsForRoom(t *testing.T) {
 		t.Errorf("a send to it gives %v", err)
 	}
 	must(r.Send(t.Context(), "shared", broker.Outgoing{}))
-	d := must(r.Receive(t.Context(), "shared", broker.ReceiveOptions{Max: 1, Top: 1}))[0]
-	must(r.Settle(t.Context(), "shared", d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: runaway}}}))
+	d := must(r.Receive(t.Context(), "shared", model.ReceiveOptions{Max: 1, Top: 1}))[0]
+	must(r.Settle(t.Context(), "shared", d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: runaway}}}))
 	if n := must(r.Queue(t.Context(), "shared")).Counts.TransferDeadLetter; n != 1 {
 		t.Errorf("another queue's send to it made %d transfer dead letters", n)
 	}
@@ -357,15 +358,15 @@ func TestAStoppedPluginDoesNotRefillWhatIsCleared(t *testing.T) {
 
 func TestLargeAttemptsDoNotOvershootTheShare(t *testing.T) {
 	t.Parallel()
-	r := startCrowdedRedis(t, habit{stage: repeated(40, func(*host.Invocation) []broker.Effect {
-		return []broker.Effect{{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}}}
+	r := startCrowdedRedis(t, habit{stage: repeated(40, func(*host.Invocation) []model.Effect {
+		return []model.Effect{{Kind: model.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: largeValue}}}
 	})})
 	r.awaitStop()
 }
 
 func TestALargePluginThatDoesNotGrowRunsOn(t *testing.T) {
 	t.Parallel()
-	r := startCrowdedRedis(t, habit{limit: 128 << 20, stage: func(*host.Invocation) []broker.Effect { return nil }})
+	r := startCrowdedRedis(t, habit{limit: 128 << 20, stage: func(*host.Invocation) []model.Effect { return nil }})
 	for i := range 1200 { // so many that scripts and client buffers, which come later, stay within the 3 % that await allows
 		check(r.SetSessionState(t.Context(), "t-good", fmt.Sprint(i), broker.GroupState{"cart": largeValue[:50_000]}))
 	}

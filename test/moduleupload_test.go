@@ -8,6 +8,7 @@ import (
 
 	"parley/admin"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -52,7 +53,7 @@ func TestMemoryUsageCountsAModuleThatIsNotDeployed(t *testing.T) {
 	check(rdb.HDel(ctx, rdb.Keys(ctx, "*module*").Val()[0], "chunks", "2").Err())
 	wantBytes("its uploader was killed", 1<<20)
 	must(c.Broker().StoreModule(ctx, code))
-	must(c.Broker().ChangeDeployment(ctx, broker.Deployment{Plugin: "p"}, broker.Deployment{Plugin: "p"}.Deploy(broker.DeployedVersion{Digest: digest, Bytes: len(code)})))
+	must(c.Broker().ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p"}.Deploy(model.DeployedVersion{Digest: digest, Bytes: len(code)})))
 	must(c.Broker().StoreModule(ctx, code))
 	wantBytes("deployed, and uploaded again", 1<<20+5)
 }

@@ -6,6 +6,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAnOperatorsCopyNamesThePluginThatSentTheMessage(t *testing.T) {
@@ -14,12 +15,12 @@ func TestAnOperatorsCopyNamesThePluginThatSentTheMessage(t *testing.T) {
 	b := d.client.Broker()
 	must(d.admin.SetPluginValues(d.ctx, api.PluginValuesRequest{Plugin: "t-ada", Config: map[string]*string{"a": new("b")}}))
 	must(d.client.Send(d.ctx, "t-ada", parley.Outgoing{}))
-	taken := must(b.Receive(d.ctx, "t-ada", broker.ReceiveOptions{Max: 1}))[0]
-	send := broker.Effect{Kind: broker.EffectSendTo, Queue: "results", Message: broker.Outgoing{Properties: map[string]string{"own": "1"}}}
-	must(b.Settle(d.ctx, "t-ada", taken.Token, broker.Settlement{Unit: taken.Unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{send}}))
+	taken := must(b.Receive(d.ctx, "t-ada", model.ReceiveOptions{Max: 1}))[0]
+	send := model.Effect{Kind: model.EffectSendTo, Queue: "results", Message: broker.Outgoing{Properties: map[string]string{"own": "1"}}}
+	must(b.Settle(d.ctx, "t-ada", taken.Token, model.Settlement{Unit: taken.Unit, Verdict: model.VerdictCommit, Effects: []model.Effect{send}}))
 	newest := func(path string) broker.Message {
 		all := must(b.Peek(d.ctx, path, 0, 10))
-		d.equal("the properties on "+path, all[len(all)-1].Properties[broker.PropertyPlugin]+all[len(all)-1].Properties["own"], "t-ada1")
+		d.equal("the properties on "+path, all[len(all)-1].Properties[model.PropertyPlugin]+all[len(all)-1].Properties["own"], "t-ada1")
 		return all[len(all)-1]
 	}
 	must(d.admin.EditMessage(d.ctx, api.EditRequest{Path: "results", SequenceNumber: newest("results").SequenceNumber, Body: new([]byte("edited"))}))

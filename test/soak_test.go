@@ -21,6 +21,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -201,7 +202,7 @@ func (s *soak) fillTrail() {
 		return len(failures) > 0
 	})
 	pipe := s.raw.Pipeline()
-	for range broker.KeptSteps {
+	for range model.KeptSteps {
 		for _, stream := range []string{"{soak/plain}:trail", "{soak/plain}:failures"} {
 			pipe.XAdd(ctx, &redis.XAddArgs{Stream: stream, Values: failures[0].Values})
 		}

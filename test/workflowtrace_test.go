@@ -17,6 +17,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -247,24 +248,24 @@ func TestTheSpanOfACrashNamesItsStep(t *testing.T) {
 	x, ctx := newTracedHosts(t), t.Context()
 	b := x.start("queues: [{name: in, jobs: {}}]").Client().Broker()
 	x.send("a", "0", nil)
-	dying := must(b.OpenReader(ctx, "in", broker.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
-	take := func() *broker.Unit {
-		var units []*broker.Unit
+	dying := must(b.OpenReader(ctx, "in", model.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
+	take := func() *model.Unit {
+		var units []*model.Unit
 		redistest.Eventually(t, "a delivery", func() bool {
-			units = must(dying.Turn(ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units
+			units = must(dying.Turn(ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units
 			return len(units) > 0
 		})
 		return units[0]
 	}
-	commit := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{
+	commit := model.Effect{Kind: model.EffectJournal, Journal: &model.JournalCommit{
 		Page: []byte("page"), Pages: 1, Digest: "v1", Wake: time.UnixMilli(1), WaitsFor: fmt.Sprintf("step %q, 2 children", step),
 	}}
-	must(dying.Turn(ctx, broker.TurnRequest{Settle: []broker.Settlement{{Unit: take(), Effects: []broker.Effect{commit}}}}))
+	must(dying.Turn(ctx, model.TurnRequest{Settle: []model.Settlement{{Unit: take(), Effects: []model.Effect{commit}}}}))
 	take()
 	redistest.Eventually(t, "the span of the crash", func() bool { return len(x.named("process in")) > 0 })
 	s := x.named("process in")[0]
 	got := []string{s.Name, attributeOf(s, "parley.workflow.step"), attributeOf(s, "error.type")}
-	if want := []string{`process in: step slow & "odd", *%`, step, broker.ReasonHostCrash}; !slices.Equal(got, want) {
+	if want := []string{`process in: step slow & "odd", *%`, step, model.ReasonHostCrash}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -289,14 +290,14 @@ func TestACrashIsAnErrorOnlyInTheLastAttemptOfAStep(t *testing.T) {
 			x.stop() // releases the step uncounted
 
 			b := x.start(queues).Client().Broker()
-			dying := must(b.OpenReader(ctx, "in", broker.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
+			dying := must(b.OpenReader(ctx, "in", model.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
 			redistest.Eventually(t, "a delivery", func() bool {
-				return len(must(dying.Turn(ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units) > 0
+				return len(must(dying.Turn(ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units) > 0
 			})
 			var got codes.Code
 			redistest.Eventually(t, "the span of the crash", func() bool {
 				for _, s := range x.named("process in: step ship") {
-					if got = s.Status.Code; attributeOf(s, "error.type") == broker.ReasonHostCrash {
+					if got = s.Status.Code; attributeOf(s, "error.type") == model.ReasonHostCrash {
 						return true
 					}
 				}

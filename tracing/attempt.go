@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 	"parley/internal/workflow"
 )
@@ -109,7 +110,7 @@ func leading(messages []broker.Message) int {
 func newLead(m *broker.Message, sender trace.SpanContext) lead {
 	return lead{
 		id: m.MessageID, kind: m.Type, conversation: m.Conversation, group: m.Group, session: m.SessionID, number: m.SequenceNumber, resubmitted: m.Resubmitted,
-		repeats: m.Properties[broker.PropertyPlanned] != "", deliveries: m.DeliveryCount, sender: sender, hops: m.Properties[broker.PropertyHops],
+		repeats: m.Properties[model.PropertyPlanned] != "", deliveries: m.DeliveryCount, sender: sender, hops: m.Properties[model.PropertyHops],
 		jobUID: m.JobUID, jobEnqueued: jobEnqueued(m), errorCode: errorCode(m),
 	}
 }
@@ -135,9 +136,9 @@ func jobEnqueued(m *broker.Message) time.Time {
 type apart struct {
 	id                  string
 	number              int64
-	index               int                // in the unit
-	fate                broker.Consequence // DeadLettered or Deferred; of a retry RolledBack, until the broker has said more
-	reason, description string             // of the failure
+	index               int               // in the unit
+	fate                model.Consequence // DeadLettered or Deferred; of a retry RolledBack, until the broker has said more
+	reason, description string            // of the failure
 	sender              trace.SpanContext
 }
 
@@ -310,11 +311,11 @@ func (at *attempt) Ran(res *host.Result) {
 func (at *attempt) takeResult(res *host.Result) {
 	at.ended = time.Now()
 	at.result = *res
-	if at.context.IsValid() && res.Settlement.Verdict == broker.VerdictCommit {
+	if at.context.IsValid() && res.Settlement.Verdict == model.VerdictCommit {
 		at.injectInto(res.Settlement.Unit, res.Settlement.Effects)
 		at.storeWorkflowTrace(res)
 	}
-	if res.Settlement.Verdict == broker.VerdictCommit && res.Settlement.Unit != nil {
+	if res.Settlement.Verdict == model.VerdictCommit && res.Settlement.Unit != nil {
 		at.setApart(res.Settlement.Unit.Messages, res.Settlement.Effects)
 	}
 	at.deadLetters, at.targets = deadLetters(&res.Settlement), appendTargets(at.targets[:0], res.Settlement.Effects)
@@ -323,9 +324,9 @@ func (at *attempt) takeResult(res *host.Result) {
 }
 
 // deadLetters reports whether one of the effects of s dead-letters a message.
-func deadLetters(s *broker.Settlement) bool {
+func deadLetters(s *model.Settlement) bool {
 	for i := range s.Effects {
-		if s.Effects[i].Kind == broker.EffectDeadLetter {
+		if s.Effects[i].Kind == model.EffectDeadLetter {
 			return true
 		}
 	}
@@ -339,19 +340,19 @@ func (at *attempt) Revise(res *host.Result) {
 }
 
 // setApart records which messages a committing handler dead-letters, retries or defers.
-func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) {
+func (at *attempt) setApart(messages []broker.Message, effects []model.Effect) {
 	for i := range effects {
 		e := &effects[i]
 		if !e.SettlesMessage() {
 			continue
 		}
 		m := &messages[e.Index]
-		one := apart{m.MessageID, m.SequenceNumber, e.Index, broker.DeadLettered, e.Reason, e.Text, extract(m.Properties)}
+		one := apart{m.MessageID, m.SequenceNumber, e.Index, model.DeadLettered, e.Reason, e.Text, extract(m.Properties)}
 		switch e.Kind {
-		case broker.EffectDefer:
-			one.fate = broker.Deferred
-		case broker.EffectRetry:
-			one.fate, one.reason, one.description = broker.RolledBack, broker.ReasonRetried, e.RetryText()
+		case model.EffectDefer:
+			one.fate = model.Deferred
+		case model.EffectRetry:
+			one.fate, one.reason, one.description = model.RolledBack, model.ReasonRetried, e.RetryText()
 		}
 		at.apart = append(slices.DeleteFunc(at.apart, func(earlier apart) bool { return earlier.index == e.Index }), one)
 	}
@@ -361,11 +362,11 @@ func (at *attempt) setApart(messages []broker.Message, effects []broker.Effect) 
 func (at *attempt) settleApart() {
 	for i := range at.apart {
 		m := &at.apart[i]
-		if m.fate == broker.RolledBack {
-			m.fate = cmp.Or(at.settled.Retried, broker.RolledBack)
+		if m.fate == model.RolledBack {
+			m.fate = cmp.Or(at.settled.Retried, model.RolledBack)
 		}
-		if m.fate != broker.Deferred && m.index < len(at.delivered) {
-			at.delivered[m.index].fate, at.delivered[m.index].reason = m.fate, cmp.Or(m.reason, broker.OutcomeDeadLettered)
+		if m.fate != model.Deferred && m.index < len(at.delivered) {
+			at.delivered[m.index].fate, at.delivered[m.index].reason = m.fate, cmp.Or(m.reason, model.OutcomeDeadLettered)
 		}
 	}
 }
@@ -389,7 +390,7 @@ func (at *attempt) Settled(s host.Settled) {
 }
 
 // Died implements host.Observer. It emits the span of an attempt whose host crashed (G9).
-func (t *Telemetry) Died(d *broker.DeadAttempt) {
+func (t *Telemetry) Died(d *model.DeadAttempt) {
 	if d.Token != "" {
 		t.lockExpired(d)
 		return
@@ -400,8 +401,8 @@ func (t *Telemetry) Died(d *broker.DeadAttempt) {
 		start: now, settled: host.Settled{Consequence: d.Consequence}, dead: true, uncertain: d.Uncertain, lead: leadOf([]broker.Message{d.Message}),
 		reaped: true, delivered: []delivered{{kind: d.Message.Type}},
 	}
-	at.result.Settlement.Verdict = broker.VerdictRollback
-	at.result.Settlement.FailReason = broker.ReasonHostCrash
+	at.result.Settlement.Verdict = model.VerdictRollback
+	at.result.Settlement.FailReason = model.ReasonHostCrash
 	at.result.Settlement.FailText = "the host died or stalled past its lease"
 	if d.Uncertain {
 		at.result.Settlement.FailText += "; not counted, since the message may not have started"

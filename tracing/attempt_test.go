@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 const producer = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -30,7 +31,7 @@ func TestFirstAttemptIsTheChildOfItsProducer(t *testing.T) {
 	tp, _ := b.deliver([]broker.Message{message("m1", 0, map[string]string{"Traceparent": producer, "tracestate": "a=b"})}, host.Result{
 		Fuel: 42, Elapsed: time.Millisecond,
 		Spans: []host.GuestSpan{{Name: "look up", Start: epoch, End: epoch.Add(time.Microsecond)}},
-	}, broker.Committed)
+	}, model.Committed)
 	s := b.named("process orders")
 	if got := s.Parent.SpanID(); got != parse(t, producer).SpanID() {
 		t.Errorf("parent: got %s, want the producer", got)
@@ -72,9 +73,9 @@ func TestFirstAttemptIsTheChildOfItsProducer(t *testing.T) {
 func TestRetriesLinkToTheProducerAndTheAttemptBefore(t *testing.T) {
 	first, second, third := setup(t, nil), setup(t, nil), setup(t, nil) // three hosts that share nothing
 	props := map[string]string{Traceparent: producer}
-	tp1, _ := first.deliver([]broker.Message{message("m1", 0, props)}, failed(broker.ReasonTrap, "unreachable"), broker.RolledBack)
-	tp2, _ := second.deliver([]broker.Message{message("m1", 1, props)}, failed(broker.ReasonHandlerError, "no"), broker.RolledBack)
-	tp3, _ := third.deliver([]broker.Message{message("m1", 2, props)}, host.Result{}, broker.Committed)
+	tp1, _ := first.deliver([]broker.Message{message("m1", 0, props)}, failed(model.ReasonTrap, "unreachable"), model.RolledBack)
+	tp2, _ := second.deliver([]broker.Message{message("m1", 1, props)}, failed(model.ReasonHandlerError, "no"), model.RolledBack)
+	tp3, _ := third.deliver([]broker.Message{message("m1", 2, props)}, host.Result{}, model.Committed)
 
 	for i, c := range []struct {
 		b        *bundle
@@ -110,7 +111,7 @@ func TestAResubmittedMessageStartsANewTrace(t *testing.T) {
 	b := setup(t, nil)
 	m := message("m1", 0, map[string]string{Traceparent: producer})
 	m.Resubmitted = 3
-	b.deliver([]broker.Message{m}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{m}, host.Result{}, model.Committed)
 	s := b.named("process orders")
 	if s.Parent.IsValid() || s.SpanContext.TraceID() == parse(t, producer).TraceID() {
 		t.Error("got the producer's trace of yesterday, want a new one")
@@ -121,21 +122,21 @@ func TestAResubmittedMessageStartsANewTrace(t *testing.T) {
 }
 
 func TestFinalOutcomesAreErrors(t *testing.T) {
-	dead := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "NoRepository", Description: "none"}}
+	dead := host.Result{Settlement: model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "NoRepository", Description: "none"}}
 	for _, c := range []struct {
 		name    string
 		res     host.Result
-		con     broker.Consequence
+		con     model.Consequence
 		outcome string
 		reason  string
 		status  codes.Code
 	}{
-		{"dead-lettered by the handler", dead, broker.DeadLettered, "dead_lettered", "NoRepository", codes.Error},
-		{"dead-lettered by the count", failed(broker.ReasonTrap, "x"), broker.DeadLettered, "dead_lettered", "Trap", codes.Error},
-		{"queue turned off", failed(broker.ReasonFuelExhausted, "x"), broker.QueueTurned, "queue_turned_off", "FuelExhausted", codes.Error},
-		{"rolled back", failed(broker.ReasonTrap, "x"), broker.RolledBack, "rolled_back", "Trap", codes.Unset},
-		{"refused", host.Result{}, broker.Refused, "refused", "EffectsRefused", codes.Unset},
-		{"lost", host.Result{}, broker.Lost, "lost", "LeaseLost", codes.Unset},
+		{"dead-lettered by the handler", dead, model.DeadLettered, "dead_lettered", "NoRepository", codes.Error},
+		{"dead-lettered by the count", failed(model.ReasonTrap, "x"), model.DeadLettered, "dead_lettered", "Trap", codes.Error},
+		{"queue turned off", failed(model.ReasonFuelExhausted, "x"), model.QueueTurned, "queue_turned_off", "FuelExhausted", codes.Error},
+		{"rolled back", failed(model.ReasonTrap, "x"), model.RolledBack, "rolled_back", "Trap", codes.Unset},
+		{"refused", host.Result{}, model.Refused, "refused", "EffectsRefused", codes.Unset},
+		{"lost", host.Result{}, model.Lost, "lost", "LeaseLost", codes.Unset},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := setup(t, nil)
@@ -151,8 +152,8 @@ func TestFinalOutcomesAreErrors(t *testing.T) {
 func TestAReleasedAttemptHasIDsOfItsOwn(t *testing.T) {
 	b := setup(t, nil)
 	m := []broker.Message{message("m1", 0, nil)}
-	b.deliver(m, host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}}, broker.Released)
-	tp, _ := b.deliver(m, host.Result{}, broker.Committed)
+	b.deliver(m, host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}}, model.Released)
+	tp, _ := b.deliver(m, host.Result{}, model.Committed)
 	var seen []trace.SpanID
 	for _, s := range b.spans() {
 		if s.Name == "process orders" {
@@ -166,15 +167,15 @@ func TestAReleasedAttemptHasIDsOfItsOwn(t *testing.T) {
 
 func TestADeadHostsAttemptHasItsSpan(t *testing.T) { // G9
 	b := setup(t, nil)
-	tp, _ := b.deliver([]broker.Message{message("m1", 1, nil)}, host.Result{}, broker.Committed) // what the dead host had told its guest
+	tp, _ := b.deliver([]broker.Message{message("m1", 1, nil)}, host.Result{}, model.Committed) // what the dead host had told its guest
 	b.named("process orders")
 	b.kept.Reset()
-	b.Died(&broker.DeadAttempt{Queue: "orders", Reader: "h:1:1", Message: message("m1", 1, nil), Consequence: broker.RolledBack})
+	b.Died(&model.DeadAttempt{Queue: "orders", Reader: "h:1:1", Message: message("m1", 1, nil), Consequence: model.RolledBack})
 	s := b.named("process orders")
 	if got := traceparent(s.SpanContext); got != tp {
 		t.Errorf("span: got %s, want %s", got, tp)
 	}
-	if value(s, "error.type") != broker.ReasonHostCrash || value(s, "parley.attempt") != "2" {
+	if value(s, "error.type") != model.ReasonHostCrash || value(s, "parley.attempt") != "2" {
 		t.Errorf("got %s, attempt %s; want HostCrash, 2", value(s, "error.type"), value(s, "parley.attempt"))
 	}
 	if got := names(b.spans()); len(got) != 1 {
@@ -187,12 +188,12 @@ func TestStagedMessagesCarryAContextOfTheirOwn(t *testing.T) {
 	incoming := map[string]string{Traceparent: producer, "event": "push"}
 	custom := "00-0af7651916cd43dd8448eb211c80319c-1111111111111111-01"
 	mine := map[string]string{"event": "push"}
-	_, effects := b.deliver([]broker.Message{message("m1", 0, incoming)}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: "triaged", Message: broker.Outgoing{Properties: mine}},
-		{Kind: broker.EffectPutState, Key: "k"},
-		{Kind: broker.EffectSend, Conversation: "c1", Message: broker.Outgoing{Properties: incoming}},
-		{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Properties: map[string]string{Traceparent: custom}}},
-	}}}, broker.Committed)
+	_, effects := b.deliver([]broker.Message{message("m1", 0, incoming)}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
+		{Kind: model.EffectSendTo, Queue: "triaged", Message: broker.Outgoing{Properties: mine}},
+		{Kind: model.EffectPutState, Key: "k"},
+		{Kind: model.EffectSend, Conversation: "c1", Message: broker.Outgoing{Properties: incoming}},
+		{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Properties: map[string]string{Traceparent: custom}}},
+	}}}, model.Committed)
 	for i, name := range map[int]string{0: "send triaged", 2: "send"} {
 		s := b.named(name)
 		if got := effects[i].Message.Properties[Traceparent]; got != traceparent(s.SpanContext) {
@@ -215,9 +216,9 @@ func TestStagedMessagesCarryAContextOfTheirOwn(t *testing.T) {
 
 func TestNothingIsShownOfEffectsThatDidNotHappen(t *testing.T) {
 	b := setup(t, nil)
-	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: "triaged"},
-	}}}, broker.Refused)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
+		{Kind: model.EffectSendTo, Queue: "triaged"},
+	}}}, model.Refused)
 	if got := names(b.spans()); slices.Contains(got, "send triaged") {
 		t.Errorf("spans of a refused commit: got %v, want no send", got)
 	}
@@ -229,7 +230,7 @@ func TestLogLinesAreLimitedEvents(t *testing.T) {
 	for i := range 1000 {
 		res.Logs = append(res.Logs, host.LogLine{Time: epoch, Text: fmt.Sprint("line ", i), Stream: "log"})
 	}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, res, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Committed)
 	s := b.named("process orders")
 	if len(s.Events) != maxEvents || value(s, "parley.log_lines_left_out") != "872" {
 		t.Fatalf("got %d events, %s left out; want 128 and 872", len(s.Events), value(s, "parley.log_lines_left_out"))
@@ -245,7 +246,7 @@ func TestABatchOfSeveralProducersIsARootWithLinks(t *testing.T) {
 	b.deliver([]broker.Message{
 		message("m1", 0, map[string]string{Traceparent: producer}), message("m2", 0, map[string]string{Traceparent: other}),
 		message("m3", 0, map[string]string{Traceparent: producer}),
-	}, host.Result{}, broker.Committed)
+	}, host.Result{}, model.Committed)
 	s := b.named("process orders")
 	if s.Parent.IsValid() || len(s.Links) != 3 || value(s, "messaging.batch.message_count") != "3" {
 		t.Errorf("got parent %v, %d links, %s messages; want a root with 3 of each", s.Parent.IsValid(), len(s.Links), value(s, "messaging.batch.message_count"))
@@ -254,12 +255,12 @@ func TestABatchOfSeveralProducersIsARootWithLinks(t *testing.T) {
 
 func TestAProducersDecisionIsFollowed(t *testing.T) {
 	b := setup(t, nil)
-	tp, _ := b.deliver([]broker.Message{message("m1", 0, map[string]string{Traceparent: producer[:53] + "00"})}, host.Result{}, broker.Committed)
+	tp, _ := b.deliver([]broker.Message{message("m1", 0, map[string]string{Traceparent: producer[:53] + "00"})}, host.Result{}, model.Committed)
 	if !strings.HasSuffix(tp, "-00") || len(b.spans()) != 0 {
 		t.Errorf("got %s and %d spans, want the unsampled context and none", tp, len(b.spans()))
 	}
 	none := setup(t, func(o *Options) { o.Ratio = -1 })
-	none.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, broker.Committed)
+	none.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	if got := len(none.spans()); got != 0 {
 		t.Errorf("spans at ratio 0: got %d", got)
 	}
@@ -269,7 +270,7 @@ func TestProduce(t *testing.T) {
 	b := setup(t, nil)
 	m := broker.Outgoing{Properties: map[string]string{"event": "push"}}
 	p := b.Produce("hooks", &m)
-	p.End(broker.Receipt{SequenceNumber: 5, MessageID: "m9"}, nil)
+	p.End(model.Receipt{SequenceNumber: 5, MessageID: "m9"}, nil)
 	s := b.named("send hooks")
 	if got := m.Properties[Traceparent]; got != traceparent(s.SpanContext) || m.Properties["event"] != "push" {
 		t.Errorf("properties: got %v, want the span's context beside event", m.Properties)
@@ -277,7 +278,7 @@ func TestProduce(t *testing.T) {
 	if s.SpanKind != trace.SpanKindProducer || value(s, "messaging.message.id") != "m9" {
 		t.Errorf("got %v of %s, want a producer of m9", s.SpanKind, value(s, "messaging.message.id"))
 	}
-	b.deliver([]broker.Message{message("m9", 0, m.Properties)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m9", 0, m.Properties)}, host.Result{}, model.Committed)
 	if got := b.named("process orders").Parent.SpanID(); got != s.SpanContext.SpanID() {
 		t.Errorf("parent of the attempt: got %s, want the producer %s", got, s.SpanContext.SpanID())
 	}
@@ -286,7 +287,7 @@ func TestProduce(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain := broker.Outgoing{}
-	off.Produce("hooks", &plain).End(broker.Receipt{}, nil)
+	off.Produce("hooks", &plain).End(model.Receipt{}, nil)
 	if plain.Properties != nil || off.Observer() != nil {
 		t.Error("a Telemetry that exports nothing touched the message, or observes")
 	}
@@ -294,10 +295,10 @@ func TestProduce(t *testing.T) {
 
 // TestMessagesThatACommitSetsApartAreEvents: nobody would look for a dead letter behind a commit.
 func TestMessagesThatACommitSetsApartAreEvents(t *testing.T) {
-	effects := []broker.Effect{{Kind: broker.EffectDefer, Index: 0}, {Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted", Text: "twice"}}
-	for c, want := range map[broker.Consequence]string{broker.Committed: "deferred m1, dead_lettered m2 Unwanted twice", broker.Refused: "exception EffectsRefused"} {
+	effects := []model.Effect{{Kind: model.EffectDefer, Index: 0}, {Kind: model.EffectDeadLetter, Index: 1, Reason: "Unwanted", Text: "twice"}}
+	for c, want := range map[model.Consequence]string{model.Committed: "deferred m1, dead_lettered m2 Unwanted twice", model.Refused: "exception EffectsRefused"} {
 		b := setup(t, nil)
-		b.deliver([]broker.Message{message("m1", 0, nil), message("m2", 0, nil)}, host.Result{Settlement: broker.Settlement{Effects: effects}}, c)
+		b.deliver([]broker.Message{message("m1", 0, nil), message("m2", 0, nil)}, host.Result{Settlement: model.Settlement{Effects: effects}}, c)
 		var got []string
 		for _, e := range b.named("process orders").Events {
 			text := e.Name
@@ -317,8 +318,8 @@ func TestAnAttemptHasTheSameIDsWhetherItIsSampledOrNot(t *testing.T) {
 	all, few := setup(t, nil), setup(t, func(o *Options) { o.Ratio = 0.25 })
 	for i := range 40 {
 		m := []broker.Message{message(fmt.Sprint("m", i), 0, map[string]string{"color": "red"})}
-		sampled, _ := all.deliver(m, host.Result{}, broker.Committed)
-		got, _ := few.deliver(m, host.Result{}, broker.Committed)
+		sampled, _ := all.deliver(m, host.Result{}, model.Committed)
+		got, _ := few.deliver(m, host.Result{}, model.Committed)
 		want := parse(t, sampled)
 		if want = want.WithTraceFlags(want.TraceFlags().WithSampled(few.keeps(want.TraceID()))); got != traceparent(want) {
 			t.Errorf("got %s, want %s", got, traceparent(want))

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func nthSender(n int, isSampled bool) string {
@@ -18,7 +19,7 @@ func nthSender(n int, isSampled bool) string {
 // sending is a commit with a send for each of properties.
 func sending(properties ...map[string]string) (res host.Result) {
 	for _, p := range properties {
-		res.Settlement.Effects = append(res.Settlement.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Properties: p}})
+		res.Settlement.Effects = append(res.Settlement.Effects, model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Properties: p}})
 	}
 	return res
 }
@@ -30,9 +31,9 @@ func (b *bundle) exportedBehind(batches int, sender func(n int) string, handle f
 		for n := first; n < first+100; n++ {
 			batch = append(batch, message(fmt.Sprint("m", n), 0, sentBy(sender(n))))
 		}
-		_, sent := b.deliver(batch, handle(batch), broker.Committed)
+		_, sent := b.deliver(batch, handle(batch), model.Committed)
 		for i := range sent {
-			b.deliverTo("out", []broker.Message{message(fmt.Sprint("s", first+i), 0, sent[i].Message.Properties)}, host.Result{}, broker.Committed)
+			b.deliverTo("out", []broker.Message{message(fmt.Sprint("s", first+i), 0, sent[i].Message.Properties)}, host.Result{}, model.Committed)
 		}
 		b.spans() // so that the queue of spans does not overflow
 	}
@@ -81,7 +82,7 @@ func TestAContextThatABatchPassesOnIsKept(t *testing.T) {
 	for sampler, b := range atRatio(t, 0.05) {
 		senders := []map[string]string{sentBy(nthSender(0, true)), sentBy(nthSender(1, false))}
 		batch := []broker.Message{message("a", 0, senders[0]), message("b", 0, senders[1])}
-		own, sent := b.deliver(batch, sending(senders[1], senders[0], sentBy(producer)), broker.Committed)
+		own, sent := b.deliver(batch, sending(senders[1], senders[0], sentBy(producer)), model.Committed)
 		got := func(i int) string { return sent[i].Message.Properties[Traceparent] }
 		if got(0) != nthSender(1, false) || got(1) != nthSender(0, true) || !strings.Contains(got(2), own[3:35]) {
 			t.Errorf("%s: the sends have %s, %s and %s", sampler, got(0), got(1), got(2))
@@ -98,7 +99,7 @@ func TestAChainThroughBatchesIsBounded(t *testing.T) {
 		}
 		res := sending(properties)
 		res.Settlement.Effects[0].Queue = "orders"
-		_, sent := b.deliver([]broker.Message{message("a", 0, properties), message("b", 0, nil)}, res, broker.Committed)
+		_, sent := b.deliver([]broker.Message{message("a", 0, properties), message("b", 0, nil)}, res, model.Committed)
 		properties = sent[0].Message.Properties
 	}
 }
@@ -114,7 +115,7 @@ func TestEachMessageOfABatchHasALinkWithItsID(t *testing.T) {
 			for n := range 100 {
 				batch = append(batch, message(strconv.Itoa(n), 0, sentBy(sender(n))))
 			}
-			b.deliver(batch, host.Result{}, broker.Committed)
+			b.deliver(batch, host.Result{}, model.Committed)
 			links := b.named("process orders").Links
 			if len(links) != len(batch) {
 				t.Fatalf("%s, %s: got %d links", name, sampler, len(links))

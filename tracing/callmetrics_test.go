@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestCallsAndStatementsAreTimedOnce(t *testing.T) {
@@ -18,21 +19,21 @@ func TestCallsAndStatementsAreTimedOnce(t *testing.T) {
 				o.Exporter = nil
 			}
 		})
-		result := func(v broker.Verdict) *host.Result {
+		result := func(v model.Verdict) *host.Result {
 			return &host.Result{
-				Settlement: broker.Settlement{Verdict: v},
+				Settlement: model.Settlement{Verdict: v},
 				Calls:      []host.HTTPCall{{Method: "POST", Host: "api.test", Port: 443, Status: 200, Start: epoch, End: epoch.Add(2 * time.Second)}},
 				Statements: []host.SQLCall{{Database: "shop", Text: "update t", Start: epoch, End: epoch.Add(3 * time.Second)}},
 			}
 		}
 		for _, commitFails := range []bool{false, true} {
-			unit := &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
+			unit := &model.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
 			span := b.Observer().Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: unit, Start: epoch})
-			span.Ran(result(broker.VerdictCommit))
-			consequence := broker.Committed
+			span.Ran(result(model.VerdictCommit))
+			consequence := model.Committed
 			if commitFails {
-				span.(host.Revised).Revise(result(broker.VerdictRollback))
-				consequence = broker.RolledBack
+				span.(host.Revised).Revise(result(model.VerdictRollback))
+				consequence = model.RolledBack
 			}
 			span.Settled(host.Settled{Consequence: consequence})
 		}
@@ -55,7 +56,7 @@ func TestCallsHaveBoundedSeries(t *testing.T) {
 		res.Calls = append(res.Calls, host.HTTPCall{Method: fmt.Sprint("M", i), Host: fmt.Sprintf("c%d.test", i), Port: 1 + i, Status: 600 + i%100})
 		res.Statements = append(res.Statements, host.SQLCall{Database: "shop", Text: "call p()", State: fmt.Sprintf("P%04d", i)})
 	}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, res, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Committed)
 	for _, name := range []string{"http_client_request_duration_seconds_count", "db_client_operation_duration_seconds_count"} {
 		if n := strings.Count(page(t, b), name); n != maxReasonsOfQueue+1 {
 			t.Errorf("%s has %d series, want %d and one for the rest", name, n, maxReasonsOfQueue)

@@ -9,19 +9,20 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestEachCallIsAClientSpanWithTheIDThatWasSent(t *testing.T) {
 	b := setup(t, nil)
 	call := host.HTTPCall{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Start: epoch, End: epoch.Add(time.Second), SpanID: [8]byte{1}}
 	odd := host.HTTPCall{Method: "BREW", Scheme: "http", Host: "pot.test", Port: 80, ErrorType: "timeout", Start: epoch, End: epoch, SpanID: [8]byte{2}}
-	res := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable}, Calls: []host.HTTPCall{call, odd}}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, res, broker.Postponed)
+	res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable}, Calls: []host.HTTPCall{call, odd}}
+	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Postponed)
 
 	for name, want := range map[string]map[string]string{
 		"POST":           {"http.request.method": "POST", "url.scheme": "https", "server.address": "api.test", "server.port": "443", "http.response.status_code": "503", "error.type": "503"},
 		"HTTP":           {"http.request.method": "_OTHER", "error.type": "timeout"},
-		"process orders": {"parley.outcome": "postponed", "error.type": broker.ReasonRemoteUnavailable},
+		"process orders": {"parley.outcome": "postponed", "error.type": model.ReasonRemoteUnavailable},
 	} {
 		s := b.named(name)
 		for key, text := range want {

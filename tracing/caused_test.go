@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // TestTimersAndEndsBringTheContextOfTheirAttempt: what the broker writes later belongs to the trace of who caused it.
@@ -13,12 +14,12 @@ func TestTimersAndEndsBringTheContextOfTheirAttempt(t *testing.T) {
 	b := setup(t, nil)
 	ended := message("m1", 0, map[string]string{Traceparent: producer})
 	ended.Kind, ended.Conversation = broker.KindEndDialog, "over"
-	_, effects := b.deliver([]broker.Message{ended}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
-		{Kind: broker.EffectTimer, Conversation: "c1", After: time.Second},
-		{Kind: broker.EffectEnd, Conversation: "c2"},
-		{Kind: broker.EffectTimer, Conversation: "c3"}, // cancels
-		{Kind: broker.EffectEnd, Conversation: "over"}, // tells nobody
-	}}}, broker.Committed)
+	_, effects := b.deliver([]broker.Message{ended}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
+		{Kind: model.EffectTimer, Conversation: "c1", After: time.Second},
+		{Kind: model.EffectEnd, Conversation: "c2"},
+		{Kind: model.EffectTimer, Conversation: "c3"}, // cancels
+		{Kind: model.EffectEnd, Conversation: "over"}, // tells nobody
+	}}}, model.Committed)
 	for i, name := range []string{"timer", "end"} {
 		s := b.named(name)
 		if got := effects[i].Message.Properties[Traceparent]; got != traceparent(s.SpanContext) || s.Parent.SpanID() != b.named("process orders").SpanContext.SpanID() {
@@ -36,7 +37,7 @@ func TestTimersAndEndsBringTheContextOfTheirAttempt(t *testing.T) {
 // TestWhatRepeatsBeginsATraceEachTime: a timer that fires every minute for a year would else make one endless trace.
 func TestWhatRepeatsBeginsATraceEachTime(t *testing.T) {
 	b := setup(t, nil)
-	b.deliver([]broker.Message{message("m1", 0, map[string]string{Traceparent: producer, broker.PropertyPlanned: "1"})}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, map[string]string{Traceparent: producer, model.PropertyPlanned: "1"})}, host.Result{}, model.Committed)
 	s := b.named("process orders")
 	if s.Parent.IsValid() || len(s.Links) != 1 || s.Links[0].SpanContext.SpanID() != parse(t, producer).SpanID() {
 		t.Errorf("got parent %s and the links %v, want a new trace with a link to who armed it", s.Parent.SpanID(), s.Links)
@@ -53,7 +54,7 @@ func TestLinesBelongToTheSpanThatWasActive(t *testing.T) {
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
 		{Name: "whole", Start: at(1), End: at(7)}, {Name: "part", Start: at(3), End: at(5), Parent: 1},
-	}}, broker.Committed)
+	}}, model.Committed)
 	for span, want := range map[string]string{"process orders": "before after ", "whole": "outer outer again ", "part": "inner "} {
 		got := ""
 		for _, e := range b.named(span).Events {

@@ -11,13 +11,14 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestAChainOfMessagesGoesOnInLinkedTraces(t *testing.T) {
 	staging := func(queues ...string) func(*bundle, int, broker.Message) map[string]string {
 		return func(b *bundle, i int, m broker.Message) map[string]string {
-			send := broker.Effect{Kind: broker.EffectSendTo, Queue: queues[(i+1)%len(queues)]}
-			_, sent := b.deliverTo(queues[i%len(queues)], []broker.Message{m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{send}}}, broker.Committed)
+			send := model.Effect{Kind: model.EffectSendTo, Queue: queues[(i+1)%len(queues)]}
+			_, sent := b.deliverTo(queues[i%len(queues)], []broker.Message{m}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{send}}}, model.Committed)
 			return sent[0].Message.Properties
 		}
 	}
@@ -29,10 +30,10 @@ func TestAChainOfMessagesGoesOnInLinkedTraces(t *testing.T) {
 		"to itself, embedded":  {"provider", staging("a")},
 		"between two handlers": {"own", staging("a", "b")},
 		"by a worker": {"own", func(b *bundle, _ int, m broker.Message) map[string]string {
-			ctx, _ := b.Received(t.Context(), "a", broker.Delivery{Token: m.MessageID, Unit: &broker.Unit{Messages: []broker.Message{m}}})
+			ctx, _ := b.Received(t.Context(), "a", model.Delivery{Token: m.MessageID, Unit: &model.Unit{Messages: []broker.Message{m}}})
 			var sender keptSender
 			_, _ = b.Sender(&sender).Send(ctx, "a", broker.Outgoing{})
-			b.Settling("a", "w", []broker.TokenSettlement{{Token: m.MessageID}}, func([]string) []broker.Delivery { return nil })(make([]broker.SettleResult, 1))
+			b.Settling("a", "w", []model.TokenSettlement{{Token: m.MessageID}}, func([]string) []model.Delivery { return nil })(make([]model.SettleResult, 1))
 			return sender.sent.Properties
 		}},
 	} {
@@ -75,10 +76,10 @@ func TestAWideFanOutGoesOnInLinkedTraces(t *testing.T) {
 		handle = func(properties map[string]string, n, depth int) {
 			var result host.Result
 			if fansOutAgain(n, depth) {
-				result.Settlement.Effects = slices.Repeat([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "items"}}, 40)
+				result.Settlement.Effects = slices.Repeat([]model.Effect{{Kind: model.EffectSendTo, Queue: "items"}}, 40)
 			}
 			count++
-			_, sent := b.deliverTo("pages", []broker.Message{message(fmt.Sprint("m", count), 0, properties)}, result, broker.Committed)
+			_, sent := b.deliverTo("pages", []broker.Message{message(fmt.Sprint("m", count), 0, properties)}, result, model.Committed)
 			for i := range sent {
 				handle(sent[i].Message.Properties, i, depth+1)
 			}

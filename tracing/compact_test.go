@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // The handles of the two sides of one conversation, and its id.
@@ -28,8 +29,8 @@ func TestACompactAttemptIsOneSpan(t *testing.T) {
 		Calls:      []host.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}},
 		Statements: []host.SQLCall{{Database: "shop", Text: "select 1"}},
 		Telemetry:  &host.GuestTelemetry{Attempt: host.GuestSpan{Failed: true, Error: "declined"}},
-		Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "mail"}}},
-	}, broker.Committed)
+		Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "mail"}}},
+	}, model.Committed)
 	if got, want := slices.Sorted(slices.Values(names(b.spans()))), []string{"GET", "SELECT shop", "look up", "process orders", "send mail"}; !slices.Equal(got, want) {
 		t.Fatalf("got the spans %q, want %q", got, want)
 	}
@@ -51,7 +52,7 @@ func TestBothSidesOfADialogHaveItsID(t *testing.T) {
 	for _, handle := range []string{initiatorHandle, targetHandle} {
 		b, m := setup(t, nil), message("m1", 0, nil)
 		m.Conversation, m.FarService = handle, "far"
-		b.deliver([]broker.Message{m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSend, Conversation: handle}}}}, broker.Committed)
+		b.deliver([]broker.Message{m}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectSend, Conversation: handle}}}}, model.Committed)
 		for _, name := range []string{"process orders", "send far"} {
 			if s := b.named(name); value(s, "messaging.message.conversation_id") != conversationID || value(s, "parley.conversation_handle") != handle {
 				t.Errorf("%s has %v", name, s.Attributes)

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // ExportDeadLetters exports a span for each dead letter that no attempt has made, such as an expired message, until ctx ends. each is
@@ -102,7 +103,7 @@ func (d *deadLetterEvent) span() *span {
 			attr.Destination.String(clean(d.Queue)), attr.MessageID.String(d.field("message_id")),
 		},
 	}
-	isDropped := d.field("reason") == broker.NoteDuplicate || d.field("reason") == broker.NoteUnrouted
+	isDropped := d.field("reason") == model.NoteDuplicate || d.field("reason") == model.NoteUnrouted
 	if isDropped {
 		s.name = clean("drop " + strings.TrimPrefix(d.field("reason"), "parley.") + " " + d.Queue)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestAShutdownRepeatsNoDeltaThatIsUnderWay(t *testing.T) {
@@ -36,7 +37,7 @@ func TestAShutdownRepeatsNoDeltaThatIsUnderWay(t *testing.T) {
 	defer collector.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", "delta")
 	b := setup(t, func(o *Options) { o.Getenv, o.OTLP, o.Interval = os.Getenv, collector.URL, 10*time.Millisecond })
-	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 	select {
 	case <-hasAttempt:
 	case <-time.After(time.Minute):

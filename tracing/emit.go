@@ -10,8 +10,8 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // How many log lines of a guest a span carries, and how many links besides those of a batch.
@@ -62,7 +62,7 @@ func (at *attempt) numberRepeats() bool {
 		return false
 	}
 	c := at.settled.Consequence
-	return c == broker.Released || c == broker.Lost || c == broker.Deferred || at.uncertain
+	return c == model.Released || c == model.Lost || c == model.Deferred || at.uncertain
 }
 
 func (at *attempt) end() time.Time {
@@ -78,7 +78,7 @@ func (at *attempt) end() time.Time {
 // linkList gives each message of a batch a link, which is all that leads from its id or its trace to the attempt. That of a message without a
 // sender leads to the attempt itself.
 func (at *attempt) linkList(own trace.SpanContext) (links []sdktrace.Link) {
-	for _, m := range at.members[:min(len(at.members), broker.MaxBatch)] {
+	for _, m := range at.members[:min(len(at.members), model.MaxBatch)] {
 		to, kind := m.sender, "producer"
 		if !to.IsValid() {
 			to, kind = own, "attempt"
@@ -224,12 +224,12 @@ func withoutLeastSevere(lines []host.LogLine, n int) []host.LogLine {
 
 // addApart makes events of the messages that a commit did not consume.
 func (at *attempt) addApart(s *span) {
-	if at.settled.Consequence != broker.Committed {
+	if at.settled.Consequence != model.Committed {
 		return
 	}
 	for _, m := range at.apart[:min(len(at.apart), maxEvents)] {
 		e := sdktrace.Event{Name: "deferred", Time: at.end(), Attributes: []attribute.KeyValue{attr.MessageID.String(clean(m.id))}}
-		if m.fate != broker.Deferred {
+		if m.fate != model.Deferred {
 			e.Name = outcomes[m.fate]
 			e.Attributes = append(e.Attributes, attr.ErrorType.String(clean(m.reason)), attr.Error.String(clean(m.description)))
 		}
@@ -290,7 +290,7 @@ func (at *attempt) emitSettle(s *span) {
 			system, attr.OperationType.String("settle"), attr.OperationName.String("settle"),
 			attr.Destination.String(clean(at.queue)), attr.Outcome.String(at.outcome())).export()
 	}
-	if at.settled.Consequence != broker.Committed {
+	if at.settled.Consequence != model.Committed {
 		return
 	}
 	at.emitSends(s, start, end)
@@ -317,7 +317,7 @@ func (s *send) operation() string {
 // attributes returns the attributes of s's span. A timer is not a message yet; it produces one later.
 func (s *send) attributes() []attribute.KeyValue {
 	operationType := "send"
-	if s.kind == broker.StepTimer {
+	if s.kind == model.StepTimer {
 		operationType = "create"
 	}
 	all := append(s.to.attributes(operationType, s.operation(), s.message), present(attr.MessageType.String(clean(s.messageType)))...)

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // variables is an environment for tests; what it ignores it says in log.
@@ -104,7 +105,7 @@ func TestTheVariablesAreObeyed(t *testing.T) {
 	}
 	b := setup(t, func(o *Options) { o.Getenv = os.Getenv })
 	unsampled := message("m", 0, map[string]string{Traceparent: producer[:53] + "00"})
-	b.deliver([]broker.Message{unsampled}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{unsampled}, host.Result{}, model.Committed)
 	resource := map[string]string{}
 	for _, a := range b.named("process orders").Resource.Attributes() {
 		resource[string(a.Key)] = a.Value.AsString()
@@ -156,7 +157,7 @@ func TestTheVariablesLimitSpans(t *testing.T) {
 	t.Setenv("OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT", "5")
 	t.Setenv("OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT", "3")
 	b := setup(t, func(o *Options) { o.Getenv = os.Getenv })
-	b.deliver([]broker.Message{message("größer", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("größer", 0, nil)}, host.Result{}, model.Committed)
 	if s := b.named("process orders"); len(s.Attributes) != 5 || s.DroppedAttributes == 0 || value(s, "messaging.message.id") != "grö" {
 		t.Errorf("got %v and %d dropped, want five of three characters at most", s.Attributes, s.DroppedAttributes)
 	}
@@ -164,7 +165,7 @@ func TestTheVariablesLimitSpans(t *testing.T) {
 
 func TestEachHostExportsUnderItsName(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Instance = "anna:7" })
-	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 	if got, _ := b.named("process orders").Resource.Set().Value("service.instance.id"); got.AsString() != "anna:7" {
 		t.Errorf("service.instance.id: got %q", got.AsString())
 	}
@@ -181,7 +182,7 @@ func TestACommandTriesItsCollectorOnce(t *testing.T) {
 	}))
 	defer busy.Close()
 	b := setup(t, func(o *Options) { o.OTLP, o.SpansOnly, o.NoRetry = busy.URL, true, true })
-	b.Produce("orders", &broker.Outgoing{}).End(broker.Receipt{}, nil)
+	b.Produce("orders", &broker.Outgoing{}).End(model.Receipt{}, nil)
 	if err := b.Flush(t.Context()); err != nil || tries.Load() != 1 {
 		t.Errorf("got %d tries and %v, want one", tries.Load(), err)
 	}

@@ -11,13 +11,13 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // addException gives the span of a failed attempt OpenTelemetry's exception event.
 func (at *attempt) addException(s *span) {
 	switch at.settled.Consequence {
-	case broker.RolledBack, broker.DeadLettered, broker.QueueTurned, broker.Refused:
+	case model.RolledBack, model.DeadLettered, model.QueueTurned, model.Refused:
 	default:
 		if !at.workflowFailed() {
 			return
@@ -68,11 +68,11 @@ func (at *attempt) stack() string {
 // that of the attempt only if the attempt has reported the failure itself.
 func (at *attempt) emitPointers(s *span) {
 	c := at.settled.Consequence
-	if c == broker.Refused || at.reaped && at.final() {
+	if c == model.Refused || at.reaped && at.final() {
 		at.emitPointer(s, at.lead.id, at.lead.sender)
 	}
 	for _, m := range at.apart[:min(len(at.apart), maxEvents)] {
-		if m.fate == broker.DeadLettered && c == broker.Committed {
+		if m.fate == model.DeadLettered && c == model.Committed {
 			at.emitPointer(s, m.id, m.sender)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestOneBadStringCostsNoOtherSpan(t *testing.T) {
@@ -29,17 +30,17 @@ func TestOneBadStringCostsNoOtherSpan(t *testing.T) {
 			}
 			b := setup(t, func(o *Options) { o.OTLP, o.Exporter = url, nil })
 			for i := range 511 {
-				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
+				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 			}
 			bad := message("bad", 0, nil)
 			bad.Type = "type \xff\xfe"
 			cutText := "你好"[:5]
-			span := b.Attempt(&host.Attempt{Queue: "q\xff\xfe", Plugin: "p\xff", Number: 1, Unit: &broker.Unit{Messages: []broker.Message{bad}}, Start: epoch})
-			res := failed(broker.ReasonHandlerError, "text \xff\xfe "+cutText)
+			span := b.Attempt(&host.Attempt{Queue: "q\xff\xfe", Plugin: "p\xff", Number: 1, Unit: &model.Unit{Messages: []broker.Message{bad}}, Start: epoch})
+			res := failed(model.ReasonHandlerError, "text \xff\xfe "+cutText)
 			res.Trap, res.Logs = "trap \xff", []host.LogLine{{Text: "line \xff", Stream: "\xfe"}}
 			res.Spans = []host.GuestSpan{{Name: "own \xff", Start: epoch, End: epoch}}
 			span.Ran(&res)
-			span.Settled(host.Settled{Consequence: broker.DeadLettered, Start: epoch, End: epoch})
+			span.Settled(host.Settled{Consequence: model.DeadLettered, Start: epoch, End: epoch})
 			if err := b.Flush(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -108,7 +109,7 @@ func TestABrokenExporterCostsDeliveryNothing(t *testing.T) {
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = r.serveHTTP(t), nil, 64 })
 	const attempts = 20_000
 	for i := range attempts {
-		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 	}
 	if full, _ := b.Dropped(); full == 0 || full > attempts {
 		t.Errorf("dropped for lack of room: got %d, want some", full)
@@ -130,7 +131,7 @@ func TestAFullDiskAtTheCollectorIsCounted(t *testing.T) {
 	r := &receiver{refuse: true}
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	for i := range 100 {
-		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 	}
 	if err := b.Flush(t.Context()); err != nil {
 		t.Errorf("Flush: %v", err)
@@ -162,7 +163,7 @@ func TestATakenMetricsPortIsOneWarning(t *testing.T) {
 	if got := b.log.count("failed to serve the metrics endpoint"); got != 1 {
 		t.Errorf("warnings: got %d, want 1", got)
 	}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	b.named("process orders")
 }
 
@@ -178,11 +179,11 @@ func TestTreePrinter(t *testing.T) {
 	tree := &TreePrinter{Attributes: []string{"parley.attempt", "parley.outcome", "error.type"}}
 	b := setup(t, func(o *Options) { o.Exporter = tree })
 	m := broker.Outgoing{MessageID: "m1"}
-	b.Produce("orders", &m).End(broker.Receipt{MessageID: "m1"}, nil)
-	res := failed(broker.ReasonTrap, "unreachable")
+	b.Produce("orders", &m).End(model.Receipt{MessageID: "m1"}, nil)
+	res := failed(model.ReasonTrap, "unreachable")
 	res.Logs = []host.LogLine{{Time: epoch, Text: "about to fail", Stream: "log"}}
-	b.deliver([]broker.Message{message("m1", 0, m.Properties)}, res, broker.RolledBack)
-	b.deliver([]broker.Message{message("m1", 1, m.Properties)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, m.Properties)}, res, model.RolledBack)
+	b.deliver([]broker.Message{message("m1", 1, m.Properties)}, host.Result{}, model.Committed)
 	if err := b.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -235,7 +236,7 @@ func BenchmarkCountedAttempt(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	told := host.Attempt{Queue: "q", Plugin: "p", Number: 1, Unit: &broker.Unit{Messages: []broker.Message{{Type: "order"}}}, Start: epoch}
+	told := host.Attempt{Queue: "q", Plugin: "p", Number: 1, Unit: &model.Unit{Messages: []broker.Message{{Type: "order"}}}, Start: epoch}
 	var res host.Result
 	b.ReportAllocs()
 	for b.Loop() {
@@ -253,7 +254,7 @@ func BenchmarkObservedAttempt(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			u := &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
+			u := &model.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
 			told, res := host.Attempt{Queue: "q", Plugin: "p", Number: 1, Unit: u, Start: epoch}, host.Result{} // which a host uses again too
 			b.ReportAllocs()
 			for b.Loop() {

@@ -10,13 +10,14 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // This file observes attempts under lock tokens. Redis ends a token only once, and the process that did so reports the
 // attempt. It derives the same span id as the process that received the message.
 
 // Received implements client.Telemetry.
-func (t *Telemetry) Received(ctx context.Context, path string, d broker.Delivery) (context.Context, string) {
+func (t *Telemetry) Received(ctx context.Context, path string, d model.Delivery) (context.Context, string) {
 	if t.Observer() == nil {
 		return ctx, ""
 	}
@@ -29,7 +30,7 @@ func (t *Telemetry) Received(ctx context.Context, path string, d broker.Delivery
 	return at.Context(ctx), at.Traceparent()
 }
 
-func (t *Telemetry) externalAttempt(path string, d broker.Delivery) *attempt {
+func (t *Telemetry) externalAttempt(path string, d model.Delivery) *attempt {
 	start := time.Now()
 	if !d.ReceivedAt.IsZero() && d.ReceivedAt.Before(start) { // the receiver's clock may be ahead
 		start = d.ReceivedAt
@@ -43,14 +44,14 @@ func (t *Telemetry) externalAttempt(path string, d broker.Delivery) *attempt {
 	return at
 }
 
-func attemptNumber(m *broker.Message) int { return m.Delivery() + m.Postponements() }
+func attemptNumber(m *broker.Message) int { return m.Delivery() + model.Postponements(m) }
 
 // Settling implements client.Telemetry.
 func (t *Telemetry) Settling(
-	path, client string, all []broker.TokenSettlement, locked func(tokens []string) []broker.Delivery,
-) func([]broker.SettleResult) {
+	path, client string, all []model.TokenSettlement, locked func(tokens []string) []model.Delivery,
+) func([]model.SettleResult) {
 	if t.Observer() == nil {
-		return func([]broker.SettleResult) {}
+		return func([]model.SettleResult) {}
 	}
 	start, attempts := time.Now(), make(map[string]*attempt, len(all))
 	var unknown []string
@@ -66,16 +67,16 @@ func (t *Telemetry) Settling(
 		attempts[d.Token] = t.externalAttempt(path, d)
 	}
 	for i := range all { // for the history of the message, and so for its dead letter
-		if at, s := attempts[all[i].Token], &all[i].Settlement; at != nil && at.context.IsValid() && s.Verdict != broker.VerdictCommit && s.Ran == nil {
-			s.Ran = &broker.Ran{TraceID: at.context.TraceID().String(), Step: at.result.Workflow.Summary()}
+		if at, s := attempts[all[i].Token], &all[i].Settlement; at != nil && at.context.IsValid() && s.Verdict != model.VerdictCommit && s.Ran == nil {
+			s.Ran = &model.Ran{TraceID: at.context.TraceID().String(), Step: at.result.Workflow.Summary()}
 		}
 	}
-	return func(results []broker.SettleResult) {
+	return func(results []model.SettleResult) {
 		end := time.Now()
 		for i, result := range results {
 			at, asked := attempts[all[i].Token], all[i].Settlement
-			staysLocked := result.Consequence == broker.Refused && asked.Verdict != broker.VerdictCommit
-			if at == nil || staysLocked || result.Consequence == broker.Lost {
+			staysLocked := result.Consequence == model.Refused && asked.Verdict != model.VerdictCommit
+			if at == nil || staysLocked || result.Consequence == model.Lost {
 				continue
 			}
 			delete(attempts, all[i].Token)
@@ -92,15 +93,15 @@ func (t *Telemetry) Settling(
 	}
 }
 
-func (t *Telemetry) lockExpired(d *broker.DeadAttempt) {
+func (t *Telemetry) lockExpired(d *model.DeadAttempt) {
 	at := t.received.take(d.Token)
 	if at == nil {
-		unit := &broker.Unit{Messages: []broker.Message{d.Message}}
-		at = t.externalAttempt(d.Queue, broker.Delivery{Unit: unit, ReceivedAt: d.ReceivedAt})
+		unit := &model.Unit{Messages: []broker.Message{d.Message}}
+		at = t.externalAttempt(d.Queue, model.Delivery{Unit: unit, ReceivedAt: d.ReceivedAt})
 	}
 	at.reader, at.ended, at.reaped = d.Reader, time.Now(), true
-	at.result.Settlement = broker.Settlement{
-		Verdict: broker.VerdictRollback, FailReason: broker.ReasonLeaseLost, FailText: "the lock expired before the message was settled",
+	at.result.Settlement = model.Settlement{
+		Verdict: model.VerdictRollback, FailReason: model.ReasonLeaseLost, FailText: "the lock expired before the message was settled",
 	}
 	t.metrics.leaseLost(d.Queue, 1)
 	at.Settled(host.Settled{Consequence: d.Consequence})

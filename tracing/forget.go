@@ -8,11 +8,12 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // forgetDeletedQueues removes the series of queues that two readings in a row lack. One reading would also lack a queue that was created
 // just after it, and would leave no scrape for the last values. Calls must not overlap.
-func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures) {
+func (m *metrics) forgetDeletedQueues(queues []model.QueueMeasures) {
 	exists := map[string]bool{}
 	for name := range m.namesOf(queues) {
 		exists[label(name)], exists[label(broker.FormatDeadLetterPath(name))], exists[label(broker.FormatTransferDeadLetterPath(name))] = true, true, true
@@ -43,7 +44,7 @@ func (m *metrics) forgetDeletedQueues(queues []broker.QueueMeasures) {
 }
 
 // namesOf returns the names that queues have in metrics.
-func (m *metrics) namesOf(queues []broker.QueueMeasures) map[string]bool {
+func (m *metrics) namesOf(queues []model.QueueMeasures) map[string]bool {
 	names := map[string]bool{}
 	for i := range queues {
 		names[m.groups.queue(queues[i].Name)] = true

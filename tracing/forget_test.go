@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
@@ -25,7 +25,7 @@ func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
 			t.Errorf("got %q, %d histograms and %d reasons, want %q", got, len(m.process.all), m.reasons.all, want)
 		}
 	}
-	queues := make([]broker.QueueMeasures, 1)
+	queues := make([]model.QueueMeasures, 1)
 	queues[0].Name = "kept"
 	read := func() { m.forgetDeletedQueues(queues) }
 	for _, queue := range []string{"deleted", "kept", "kept/$DeadLetterQueue"} {
@@ -43,10 +43,10 @@ func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
 func TestDeploysDoNotAddSeriesOfFailedJobsWithoutEnd(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
 	fail := func(queue, digest string) {
-		result := failed(broker.ReasonTrap, "unreachable")
-		s := b.Observer().Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Digest: digest, Number: 1, Unit: &broker.Unit{Messages: jobMessage("a")}, Start: epoch})
+		result := failed(model.ReasonTrap, "unreachable")
+		s := b.Observer().Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Digest: digest, Number: 1, Unit: &model.Unit{Messages: jobMessage("a")}, Start: epoch})
 		s.Ran(&result)
-		s.Settled(host.Settled{Consequence: broker.DeadLettered})
+		s.Settled(host.Settled{Consequence: model.DeadLettered})
 	}
 	fail("quiet", "v0")
 	for version := range 20 {

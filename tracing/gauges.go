@@ -10,8 +10,8 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // gauges holds the instruments that are read at collection time.
@@ -169,7 +169,7 @@ func (g *gauges) read(ctx context.Context, o metric.Observer) error {
 
 // startSeries exports zeros for what has yet to happen, because a rate query misses the first sample of a series. They also let a dashboard list a
 // template of which no plugin is loaded.
-func (g *gauges) startSeries(queues []broker.QueueMeasures, monitors []host.MonitorInfo, o metric.Observer) {
+func (g *gauges) startSeries(queues []model.QueueMeasures, monitors []host.MonitorInfo, o metric.Observer) {
 	served := make(map[string]*host.MonitorInfo, len(monitors))
 	for i := range monitors {
 		served[monitors[i].Queue] = &monitors[i]

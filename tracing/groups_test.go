@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func groupOfTenants(queue string) string {
@@ -19,32 +20,32 @@ func groupOfTenants(queue string) string {
 }
 
 func TestAGroupSharesItsSeriesAndNotItsSpans(t *testing.T) {
-	var queues []broker.QueueMeasures
+	var queues []model.QueueMeasures
 	var monitors []host.MonitorInfo
-	paused := broker.QueueMeasures{}
+	paused := model.QueueMeasures{}
 	paused.Name, paused.Counts.Ready, paused.Status = "t-paused", 100, broker.QueueReceiveDisabled
 	queues = append(queues, paused)
 	for n, name := range []string{"t-a", "t-b", "t-c", "orders"} {
-		q := broker.QueueMeasures{Arrived: 10}
+		q := model.QueueMeasures{Arrived: 10}
 		q.Name, q.Counts.Ready, q.Status = name, int64(n+1), []broker.QueueStatus{broker.QueueOff, broker.QueueActive}[n%2]
 		queues, monitors = append(queues, q), append(monitors, host.MonitorInfo{Queue: name, Plugin: name, Running: 2})
 	}
 	b := setup(t, func(o *Options) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
-		o.Measure = func(context.Context) (broker.Measures, error) { return broker.Measures{Queues: queues}, nil }
+		o.Measure = func(context.Context) (model.Measures, error) { return model.Measures{Queues: queues}, nil }
 	})
 	b.Watch(func() []host.MonitorInfo { return monitors })
 	for n, name := range []string{"t-a", "t-b", "t-c"} {
 		latency := measured("histogram", "latency", 1)
 		latency.Bounds = []float64{float64(n + 1)}
 		result := host.Result{
-			Settlement: broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: name}}},
+			Settlement: model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: name}}},
 			Calls:      []host.HTTPCall{{Method: "GET", Host: "example.com"}}, Statements: []host.SQLCall{{Text: "SELECT 1"}},
 			Telemetry: &host.GuestTelemetry{Digest: name, Stable: true, Metrics: []host.GuestSeries{measured("counter", "paid", 2), latency}},
 		}
-		s := b.Observer().Attempt(&host.Attempt{Queue: name, Plugin: name, Digest: name, Number: 1, Unit: &broker.Unit{Messages: jobMessage("a")}, Start: epoch})
+		s := b.Observer().Attempt(&host.Attempt{Queue: name, Plugin: name, Digest: name, Number: 1, Unit: &model.Unit{Messages: jobMessage("a")}, Start: epoch})
 		s.Ran(&result)
-		s.Settled(host.Settled{Consequence: []broker.Consequence{broker.Committed, broker.DeadLettered}[n%2]})
+		s.Settled(host.Settled{Consequence: []model.Consequence{model.Committed, model.DeadLettered}[n%2]})
 		b.LeaseLost(name+"/$DeadLetterQueue", "", 1)
 	}
 	for _, line := range strings.Split(page(t, b), "\n") {
@@ -132,9 +133,9 @@ func TestAGroupCountsNoHistoryOfItsMembers(t *testing.T) {
 func TestTheCountersOfJobsStartAtZero(t *testing.T) {
 	b := setup(t, func(o *Options) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
-		o.Measure = func(context.Context) (m broker.Measures, _ error) {
+		o.Measure = func(context.Context) (m model.Measures, _ error) {
 			for _, name := range []string{"t-idle", "nightly", "elsewhere"} {
-				q := broker.QueueMeasures{JobCounts: map[broker.JobStatus]int64{}}
+				q := model.QueueMeasures{JobCounts: map[broker.JobStatus]int64{}}
 				q.Name = name
 				m.Queues = append(m.Queues, q)
 			}
@@ -149,12 +150,12 @@ func TestTheCountersOfJobsStartAtZero(t *testing.T) {
 }
 
 func TestAGroupCountsWhatHappensBeforeTheFirstScrape(t *testing.T) {
-	var q broker.QueueMeasures
+	var q model.QueueMeasures
 	q.Name, q.DeadReasons = "t-a", []broker.ReasonCount{{Reason: "Bug", Ever: 50}}
 	b := setup(t, func(o *Options) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
-		o.Measure = func(context.Context) (broker.Measures, error) {
-			return broker.Measures{Queues: []broker.QueueMeasures{q}}, nil
+		o.Measure = func(context.Context) (model.Measures, error) {
+			return model.Measures{Queues: []model.QueueMeasures{q}}, nil
 		}
 	})
 	q.DeadReasons = []broker.ReasonCount{{Reason: "Bug", Ever: 53}}
@@ -164,15 +165,15 @@ func TestAGroupCountsWhatHappensBeforeTheFirstScrape(t *testing.T) {
 
 func TestAPausedMemberRaisesNoFlagOfItsGroup(t *testing.T) {
 	for status, want := range map[broker.QueueStatus]string{broker.QueueActive: "t-* 1", broker.QueueReceiveDisabled: "t-* 0"} {
-		q := broker.QueueMeasures{
+		q := model.QueueMeasures{
 			JobCounts: map[broker.JobStatus]int64{}, UnsentRuns: map[string]int64{}, HasBlockedSchedule: new(true), HasLoneFailure: new(true), IsStalled: new(true),
 		}
 		q.Name, q.Status, q.MaxSize, q.QuotaBytes, q.Counts.Total, q.Expired, q.At, q.ExpiredAt = "t-a", status, 100, 100, 1, 1, epoch, epoch
 		q.Blocked = []broker.BlockedTask{{Task: "forwarding"}}
 		b := setup(t, func(o *Options) {
 			o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
-			o.Measure = func(context.Context) (broker.Measures, error) {
-				return broker.Measures{Queues: []broker.QueueMeasures{q}}, nil
+			o.Measure = func(context.Context) (model.Measures, error) {
+				return model.Measures{Queues: []model.QueueMeasures{q}}, nil
 			}
 		})
 		for _, name := range []string{

@@ -19,6 +19,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestAGuestsSpansAreATree(t *testing.T) {
@@ -38,7 +39,7 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 			},
 			Calls:      []host.HTTPCall{{Method: "POST", Span: 2, SpanID: [8]byte{1}}},
 			Statements: []host.SQLCall{{Database: "shop", Text: "select 1", Span: 1}},
-		}, broker.Committed)
+		}, model.Committed)
 		for child, parent := range map[string]string{"outer": "guest stock", "inner": "outer", "POST": "inner", "SELECT shop": "outer"} {
 			if b.named(child).Parent.SpanID() != b.named(parent).SpanContext.SpanID() {
 				t.Errorf("%s is not a child of %s", child, parent)
@@ -64,7 +65,7 @@ func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 	lines := append([]host.LogLine{{Level: int(slog.LevelError), Text: "declined"}}, make([]host.LogLine, maxEvents)...)
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
 		{Name: "root", TraceID: [16]byte{9}}, {Name: "child", TraceID: [16]byte{9}, Parent: 1, DroppedAttributes: 3, DroppedEvents: 4, Events: events},
-	}}, broker.RolledBack)
+	}}, model.RolledBack)
 	root, child := b.named("root"), b.named("child")
 	if root.Parent.IsValid() || !root.Links[0].SpanContext.Equal(b.named("guest stock").SpanContext) || !child.Parent.Equal(root.SpanContext) {
 		t.Errorf("root: %+v", root)
@@ -81,7 +82,7 @@ func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 func TestAPluginsWaitingSpansAreBounded(t *testing.T) {
 	b := setup(t, nil)
 	deliver := func(id string) {
-		b.deliver([]broker.Message{message(id, 0, nil)}, host.Result{Spans: []host.GuestSpan{{Name: id}}, Calls: []host.HTTPCall{{Method: "GET", Span: 1}}}, broker.Committed)
+		b.deliver([]broker.Message{message(id, 0, nil)}, host.Result{Spans: []host.GuestSpan{{Name: id}}, Calls: []host.HTTPCall{{Method: "GET", Span: 1}}}, model.Committed)
 	}
 	b.waiting.add("stock", maxWaitingBytes)
 	deliver("dropped")
@@ -108,7 +109,7 @@ func TestAGuestsMetricsAreExportedAndCannotPassForParleys(t *testing.T) {
 			measured("counter", "orders.paid", 2, attribute.String("parley_plugin", "other"), attribute.String("plan", "pro")),
 			measured("gauge", "depth", 7), measured("updowncounter", "open", -1), latency,
 			measured("counter", "parley_attempts", 100), measured("histogram", "depth", 1),
-		}}}, broker.Committed)
+		}}}, model.Committed)
 	}
 	const own = `messaging_destination_name="orders",parley_plugin="stock",`
 	text := page(t, b)
@@ -187,12 +188,12 @@ func BenchmarkAMillionAttributeValues(b *testing.B) {
 	heapAfter := func(from, to int) float64 {
 		for i := from; i < to; i++ {
 			customer := attribute.String("customer", fmt.Sprint("c-", i))
-			at := t.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Start: epoch, Unit: &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}})
+			at := t.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Start: epoch, Unit: &model.Unit{Messages: []broker.Message{message("m1", 0, nil)}}})
 			at.Ran(&host.Result{
 				Attributes: []attribute.KeyValue{customer}, Spans: []host.GuestSpan{{Name: "charge", Attributes: []attribute.KeyValue{customer}}},
 				Telemetry: &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "orders", 1, customer)}},
 			})
-			at.Settled(host.Settled{Consequence: broker.Committed})
+			at.Settled(host.Settled{Consequence: model.Committed})
 			if i%4096 == 0 || i == to-1 { // so that no attempt is dropped
 				_ = t.Flush(b.Context())
 			}

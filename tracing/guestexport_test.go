@@ -14,8 +14,8 @@ import (
 	metricspb "go.opentelemetry.io/proto/otlp/collector/metrics/v1"
 	"google.golang.org/grpc"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func wantSamples(t *testing.T, b *bundle, pattern, labels string, want ...string) {
@@ -33,7 +33,7 @@ func TestAMeasurementCanWaitForTheCommit(t *testing.T) {
 		paid := measured("counter", "orders", 1, attribute.String("stage", "paid"))
 		paid.OnCommit = true
 		reported := &host.GuestTelemetry{Metrics: []host.GuestSeries{paid, measured("counter", "orders", 1, attribute.String("stage", "tried"))}}
-		for i, c := range []broker.Consequence{broker.RolledBack, broker.Refused, broker.Lost, broker.DeadLettered, broker.Committed} {
+		for i, c := range []model.Consequence{model.RolledBack, model.Refused, model.Lost, model.DeadLettered, model.Committed} {
 			ending{host.Result{Telemetry: reported}, host.Settled{Consequence: c}}.run(b.Telemetry, "orders", i)
 		}
 		wantSamples(t, b, "^orders_total", "stage", "paid 1", "tried 5")

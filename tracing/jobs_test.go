@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // jobMessage is the message of a job that was enqueued 90 s ago.
@@ -39,23 +40,23 @@ func samples(page, match, labels string) (found []string) {
 func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 	b := setup(t, func(o *Options) {
 		o.Prometheus = "127.0.0.1:0"
-		o.Measure = func(context.Context) (broker.Measures, error) {
+		o.Measure = func(context.Context) (model.Measures, error) {
 			evicted := broker.FinishedJobs{EvictedEarly: map[string]int64{"maxmemory": 7}}
-			return broker.Measures{Queues: []broker.QueueMeasures{
+			return model.Measures{Queues: []model.QueueMeasures{
 				{QueueInfo: broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "plain"}}},
 				{QueueInfo: broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "orders"}, FinishedJobs: evicted}, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 2, broker.JobFailed: 0}},
 			}}, nil
 		}
 	})
-	b.deliver([]broker.Message{message("no job", 0, nil)}, host.Result{}, broker.Committed)
-	b.deliver(jobMessage("completes"), host.Result{}, broker.Committed)
-	b.deliver(jobMessage("goes on"), host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease}}, broker.Released)
-	b.deliver(jobMessage("fails"), failed(broker.ReasonTrap, "unreachable"), broker.DeadLettered)
-	b.deliver(jobMessage("gives up"), host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter}}}}, broker.Committed)
-	b.deliver(jobMessage("interrupted"), host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease, JobCancelled: true}}, broker.Released)
-	late := b.Observer().Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: &broker.Unit{Messages: jobMessage("commit rejected")}, Start: epoch})
+	b.deliver([]broker.Message{message("no job", 0, nil)}, host.Result{}, model.Committed)
+	b.deliver(jobMessage("completes"), host.Result{}, model.Committed)
+	b.deliver(jobMessage("goes on"), host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}}, model.Released)
+	b.deliver(jobMessage("fails"), failed(model.ReasonTrap, "unreachable"), model.DeadLettered)
+	b.deliver(jobMessage("gives up"), host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter}}}}, model.Committed)
+	b.deliver(jobMessage("interrupted"), host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease, JobCancelled: true}}, model.Released)
+	late := b.Observer().Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: &model.Unit{Messages: jobMessage("commit rejected")}, Start: epoch})
 	late.Ran(&host.Result{})
-	late.Settled(host.Settled{Consequence: broker.Released, Err: broker.ErrJobCancelled})
+	late.Settled(host.Settled{Consequence: model.Released, Err: broker.ErrJobCancelled})
 
 	text := page(t, b)
 	for _, c := range []struct {
@@ -77,9 +78,9 @@ func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 
 func TestCancelledAttemptIsKeptForTheTraceAndIsNoError(t *testing.T) {
 	tel := &Telemetry{steps: &pipe[broker.Step]{}}
-	interrupted := &attempt{t: tel, settled: host.Settled{Consequence: broker.Released}}
+	interrupted := &attempt{t: tel, settled: host.Settled{Consequence: model.Released}}
 	interrupted.result.Settlement.JobCancelled = true
-	rejected := &attempt{t: tel, settled: host.Settled{Consequence: broker.Released, Err: broker.ErrJobCancelled}}
+	rejected := &attempt{t: tel, settled: host.Settled{Consequence: model.Released, Err: broker.ErrJobCancelled}}
 	for _, at := range []*attempt{interrupted, rejected} {
 		if s := at.step(); !at.kept() || at.final() || s.Outcome != "cancelled" || s.Reason+s.Text != "" {
 			t.Errorf("kept %v, an error %v, step %+v", at.kept(), at.final(), s)

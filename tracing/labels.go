@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Cardinality limits for labels that handlers control, such as dead-letter reasons: each value is kept while its queue exists, and sent with every scrape.
@@ -40,7 +40,7 @@ type reasonLimit struct {
 
 // label returns the value for a reason on a queue: itself, or "other".
 func (l *reasonLimit) label(queue, reason string) string {
-	if reason == "" || broker.SystemReason(reason) {
+	if reason == "" || model.SystemReason(reason) {
 		return reason
 	}
 	reason = label(reason)
@@ -66,7 +66,7 @@ func (l *reasonLimit) label(queue, reason string) string {
 
 // systemReason returns reason if it is built in, else "other". It is for histograms, where each series takes many lines.
 func systemReason(reason string) string {
-	if reason == "" || broker.SystemReason(reason) {
+	if reason == "" || model.SystemReason(reason) {
 		return reason
 	}
 	return otherReason

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 )
 
 // queueGauges are the per-queue gauges, which any host can report.
@@ -97,7 +98,7 @@ const evictedForMemory = "maxmemory"
 // notTried is the status label for transmissions whose target has not been tried yet.
 const notTried = "not_tried"
 
-func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *subject) {
+func (g *queueGauges) readQueue(q *model.QueueMeasures, limit *reasonLimit, s *subject) {
 	isPaused := !q.Status.CanReceive() && !bottleneck.IsPoisoned(&q.QueueInfo)
 	s.anyOf(g.off, !q.Status.CanReceive() && !(isPaused && s.isInGroup()))
 	if s.isInGroup() {
@@ -178,7 +179,7 @@ func (g *queueGauges) readQueue(q *broker.QueueMeasures, limit *reasonLimit, s *
 
 // readMember observes the state of a group's queue, and returns the queue as the group's other series count it. Alerts and autoscalers skip a
 // stopped queue, but must not skip its group. So its messages get a state of their own, and it adds no wait, no late timer, no blocked task and no flag.
-func (g *queueGauges) readMember(q *broker.QueueMeasures, isPaused bool, s *subject) *broker.QueueMeasures {
+func (g *queueGauges) readMember(q *model.QueueMeasures, isPaused bool, s *subject) *model.QueueMeasures {
 	s.member.created = q.Created.UnixMilli()
 	isActive := q.Status.CanReceive()
 	s.sum(g.plugins, oneIf(isActive), attr.State.String("active"))
@@ -194,7 +195,7 @@ func (g *queueGauges) readMember(q *broker.QueueMeasures, isPaused bool, s *subj
 	return &stopped
 }
 
-func (g *queueGauges) readDead(q *broker.QueueMeasures, limit *reasonLimit, s *subject) {
+func (g *queueGauges) readDead(q *model.QueueMeasures, limit *reasonLimit, s *subject) {
 	now, ever, all := map[string]int64{}, map[string]int64{}, int64(0)
 	for _, r := range q.DeadReasons {
 		reason := limit.label(s.queue, r.Reason)
@@ -249,7 +250,7 @@ func (g *storeGauges) readStore(m *reading, o metric.Observer) {
 
 // reading is the result of one call of Options.Measure and Options.Check.
 type reading struct {
-	broker.Measures
+	model.Measures
 	partial bool // Measure returned an error
 	up      bool
 }

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // This file has the metrics that count messages, whereas the others count attempts: those by reason and by message type, and OpenTelemetry's for sends.
@@ -65,10 +66,10 @@ func (m *metrics) countMessages(at *attempt, series *attemptSeries, span trace.S
 	if !at.ended.IsZero() {
 		end = at.end()
 	}
-	key, committed := typeKey{queue: at.queue, plugin: at.plugin}, at.settled.Consequence == broker.Committed
+	key, committed := typeKey{queue: at.queue, plugin: at.plugin}, at.settled.Consequence == model.Committed
 	for _, d := range at.delivered {
 		key.kind, key.outcome = d.kind, at.outcome()
-		if d.fate != broker.Committed && committed {
+		if d.fate != model.Committed && committed {
 			queue, plugin := m.groups.names(at.queue, at.plugin)
 			key.outcome = outcomes[d.fate]
 			m.deliveriesOf(attemptKey{queue, plugin, key.outcome, m.reasons.label(queue, d.reason), at.trial}).Add(1)
@@ -85,14 +86,14 @@ func (m *metrics) countMessages(at *attempt, series *attemptSeries, span trace.S
 // delivered is a message of an attempt.
 type delivered struct {
 	kind   string
-	fate   broker.Consequence // Committed, unless the attempt's commit dead-letters or retries it
-	reason string             // of that
+	fate   model.Consequence // Committed, unless the attempt's commit dead-letters or retries it
+	reason string            // of that
 }
 
 // appendTargets appends the queue or topic of each message that effects send, and "" for one on a conversation.
-func appendTargets(targets []string, effects []broker.Effect) []string {
+func appendTargets(targets []string, effects []model.Effect) []string {
 	for i := range effects {
-		if e := &effects[i]; e.Kind == broker.EffectSend || e.Kind == broker.EffectSendTo {
+		if e := &effects[i]; e.Kind == model.EffectSend || e.Kind == model.EffectSendTo {
 			targets = append(targets, e.Queue)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -20,24 +21,24 @@ func typed(kinds ...string) (all []broker.Message) {
 	return all
 }
 
-type rejectingSender struct{ broker.Sender }
+type rejectingSender struct{ model.Sender }
 
-func (rejectingSender) Send(context.Context, string, ...broker.Outgoing) ([]broker.Receipt, error) {
+func (rejectingSender) Send(context.Context, string, ...broker.Outgoing) ([]model.Receipt, error) {
 	return nil, broker.ErrUnknownEntity
 }
 
 func TestMessagesAreCountedByTypeAndDestination(t *testing.T) {
 	for name, edit := range map[string]func(*Options){"with spans": func(*Options) {}, "without": func(o *Options) { o.Exporter = nil }} {
 		b := setup(t, func(o *Options) { edit(o); o.Prometheus = "127.0.0.1:0" })
-		commit := func(effects ...broker.Effect) host.Result {
-			return host.Result{Settlement: broker.Settlement{Effects: effects}}
+		commit := func(effects ...model.Effect) host.Result {
+			return host.Result{Settlement: model.Settlement{Effects: effects}}
 		}
-		send := broker.Effect{Kind: broker.EffectSendTo, Queue: "out"}
-		b.deliver(typed("paid", "sent", ""), commit(send, send), broker.Committed)
-		b.deliver(typed("paid", "sent"), commit(broker.Effect{Kind: broker.EffectDeadLetter, Index: 1}), broker.Committed)
-		b.deliver(typed("paid"), commit(send), broker.Refused)
-		b.Received(t.Context(), "orders", broker.Delivery{Token: "t", Unit: &broker.Unit{Messages: typed("external")}})
-		b.Died(&broker.DeadAttempt{Queue: "orders", Token: "t", Consequence: broker.RolledBack})
+		send := model.Effect{Kind: model.EffectSendTo, Queue: "out"}
+		b.deliver(typed("paid", "sent", ""), commit(send, send), model.Committed)
+		b.deliver(typed("paid", "sent"), commit(model.Effect{Kind: model.EffectDeadLetter, Index: 1}), model.Committed)
+		b.deliver(typed("paid"), commit(send), model.Refused)
+		b.Received(t.Context(), "orders", model.Delivery{Token: "t", Unit: &model.Unit{Messages: typed("external")}})
+		b.Died(&model.DeadAttempt{Queue: "orders", Token: "t", Consequence: model.RolledBack})
 		_, _ = b.Sender(&keptSender{}).Send(t.Context(), "out", broker.Outgoing{})
 		_, _ = b.Sender(rejectingSender{}).Send(t.Context(), "typo", broker.Outgoing{}, broker.Outgoing{})
 
@@ -64,7 +65,7 @@ func TestMessagesAreCountedByTypeAndDestination(t *testing.T) {
 func TestAMillionMessageTypesLeaveMemoryFlat(t *testing.T) {
 	tier.Slow(t)
 	b := setup(t, func(o *Options) { o.Exporter, o.Prometheus = nil, "127.0.0.1:0" })
-	told := host.Attempt{Queue: "orders", Number: 1, Unit: &broker.Unit{Messages: typed("")}, Start: epoch}
+	told := host.Attempt{Queue: "orders", Number: 1, Unit: &model.Unit{Messages: typed("")}, Start: epoch}
 	heapAfter := func(from, to int) int64 {
 		var res host.Result
 		for i := from; i < to; i++ {

@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // metrics holds the delivery metrics. A nil metrics does nothing.
@@ -92,7 +93,7 @@ func (m *metrics) attempt(at *attempt) {
 	if m == nil {
 		return
 	}
-	if reported := at.result.Telemetry; reported != nil && at.settled.Consequence == broker.Committed {
+	if reported := at.result.Telemetry; reported != nil && at.settled.Consequence == model.Committed {
 		m.guests.add(at.queue, at.plugin, reported, true)
 	}
 	queue, plugin := m.groups.names(at.queue, at.plugin)
@@ -121,7 +122,7 @@ func (m *metrics) failedJobsOf(ownQueue, ownPlugin, digest string) *counter {
 
 // startPlugin creates the series of a plugin's commits and of its jobs, unless they exist.
 func (m *metrics) startPlugin(queue, plugin, digest string, hasJobs bool) {
-	m.seriesOf(attemptKey{queue: queue, plugin: plugin, outcome: outcomes[broker.Committed]})
+	m.seriesOf(attemptKey{queue: queue, plugin: plugin, outcome: outcomes[model.Committed]})
 	if hasJobs {
 		m.failedJobsOf(queue, plugin, digest)
 		m.durationsOf(jobKey{queue, broker.JobCompleted})
@@ -209,7 +210,7 @@ func present(all ...attribute.KeyValue) []attribute.KeyValue {
 	return some
 }
 
-// ScriptObserver returns the callback for broker.Meter.ObserveScripts, or nil if metrics are off.
+// ScriptObserver returns the callback for model.Meter.ObserveScripts, or nil if metrics are off.
 func (t *Telemetry) ScriptObserver() func(script string, took time.Duration) {
 	m := t.metrics
 	if m == nil {
@@ -233,7 +234,7 @@ func (t *Telemetry) Watch(monitors func() []host.MonitorInfo) {
 	}
 	for _, i := range monitors() {
 		m.leaseLost(i.Queue, 0)
-		m.seriesOf(attemptKey{queue: i.Queue, plugin: i.Plugin, outcome: outcomes[broker.Committed]})
+		m.seriesOf(attemptKey{queue: i.Queue, plugin: i.Plugin, outcome: outcomes[model.Committed]})
 	}
 	m.totals.begin(t.life)
 	m.mu.Lock()

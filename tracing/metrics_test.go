@@ -25,6 +25,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -64,7 +65,7 @@ func TestMetricsPage(t *testing.T) {
 	b := setup(t, func(o *Options) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
 		o.Version = "v1.2.3 (commit abc, go1.26)"
-		o.Measure = func(context.Context) (broker.Measures, error) {
+		o.Measure = func(context.Context) (model.Measures, error) {
 			orders := broker.QueueInfo{
 				QueueSettings: broker.QueueSettings{Name: "orders"}, Status: broker.QueueOff, At: at, Oldest: at.Add(-time.Hour), WaitingSince: at.Add(-90 * time.Second), Readers: 6,
 				Counts:      broker.Counts{Ready: 3, DeadLetter: 2},
@@ -72,9 +73,9 @@ func TestMetricsPage(t *testing.T) {
 				Transmit:    []broker.TransmitInfo{{Target: "a", Waiting: 4}, {Target: "b", Waiting: 1}, {Target: "c", Waiting: 7, Status: "the queue c is off"}},
 				DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Now: 2, Ever: 5}, {Reason: "other", Ever: 1}, {Reason: "other", Ever: 2}},
 			}
-			return broker.Measures{
-				Queues: []broker.QueueMeasures{{QueueInfo: orders, Arrived: 40, Armed: 9, Late: 2, UnsentRuns: map[string]int64{"missed": 10}, OldestDead: at.Add(-time.Hour)}},
-				Hosts:  3, Servers: []broker.ServerMemory{{Addr: "redis:6379", Used: 100, Limit: 1000}, {Addr: "redis:6380", Used: 7}},
+			return model.Measures{
+				Queues: []model.QueueMeasures{{QueueInfo: orders, Arrived: 40, Armed: 9, Late: 2, UnsentRuns: map[string]int64{"missed": 10}, OldestDead: at.Add(-time.Hour)}},
+				Hosts:  3, Servers: []model.ServerMemory{{Addr: "redis:6379", Used: 100, Limit: 1000}, {Addr: "redis:6380", Used: 7}},
 			}, nil
 		}
 	})
@@ -84,8 +85,8 @@ func TestMetricsPage(t *testing.T) {
 			Compilation: &host.Compilation{Took: 1500 * time.Millisecond, Cached: true},
 		}}
 	})
-	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Fuel: 10}, broker.Committed)
-	b.deliver([]broker.Message{message("m2", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Fuel: 10}, model.Committed)
+	b.deliver([]broker.Message{message("m2", 0, nil)}, failed(model.ReasonTrap, "x"), model.RolledBack)
 	b.Observer().LeaseLost("orders", "r", 3)
 	b.ScriptObserver()("turn", 2*time.Millisecond)
 	got := page(t, b)
@@ -159,27 +160,27 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 	invented := func(queue, i int) string {
 		return fmt.Sprintf("%d of %d", i, queue) + strings.Repeat("\"\n\\", 400) + "\xff"
 	}
-	var all broker.Measures
+	var all model.Measures
 	for q := range queues {
 		info := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: fmt.Sprint("q", q)}}
 		for i := range each {
 			info.Transmit = append(info.Transmit, broker.TransmitInfo{Waiting: 1, Status: "no queue serves " + invented(q, i)})
 		}
-		for i := range broker.MaxMeasuredReasons {
+		for i := range model.MaxMeasuredReasons {
 			info.DeadReasons = append(info.DeadReasons, broker.ReasonCount{Reason: invented(q, i), Now: 1, Ever: 1})
 		}
-		all.Queues = append(all.Queues, broker.QueueMeasures{QueueInfo: info})
+		all.Queues = append(all.Queues, model.QueueMeasures{QueueInfo: info})
 	}
 	b := setup(t, func(o *Options) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
-		o.Measure = func(context.Context) (broker.Measures, error) { return all, nil }
+		o.Measure = func(context.Context) (model.Measures, error) { return all, nil }
 	})
 	for q := range queues {
 		for i := range each {
-			res := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: invented(q, i)}}
-			b.deliverTo(fmt.Sprint("q", q), []broker.Message{message("m", 0, nil)}, res, broker.DeadLettered)
+			res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictDeadLetter, Reason: invented(q, i)}}
+			b.deliverTo(fmt.Sprint("q", q), []broker.Message{message("m", 0, nil)}, res, model.DeadLettered)
 		}
-		b.deliverTo(fmt.Sprint("q", q), []broker.Message{message("m", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
+		b.deliverTo(fmt.Sprint("q", q), []broker.Message{message("m", 0, nil)}, failed(model.ReasonTrap, "x"), model.RolledBack)
 	}
 	got := page(t, b)
 	// The histogram of waits has no label that a handler chooses, so its series are counted and not its bytes.
@@ -197,7 +198,7 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 	}
 	reasons := regexp.MustCompile(`parley_attempts_total\{error_type="((?:[^"\\]|\\.)*)",messaging_destination_name="q0",`).FindAllStringSubmatch(got, -1)
 	if len(reasons) != maxReasonsOfQueue+2 { // with "other", and the one of the system
-		t.Errorf("reasons of a queue: got %d, want %d, %q and %s", len(reasons), maxReasonsOfQueue, otherReason, broker.ReasonTrap)
+		t.Errorf("reasons of a queue: got %d, want %d, %q and %s", len(reasons), maxReasonsOfQueue, otherReason, model.ReasonTrap)
 	}
 	for _, r := range reasons {
 		if text := strings.NewReplacer(`\n`, "\n", `\"`, `"`, `\\`, `\`).Replace(r[1]); len(text) > maxLabel {
@@ -224,8 +225,8 @@ func TestEveryQueueIsOnThePage(t *testing.T) {
 	const queues = 2500
 	b := setup(t, func(o *Options) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
-		o.Measure = func(context.Context) (m broker.Measures, err error) {
-			m.Queues = make([]broker.QueueMeasures, queues)
+		o.Measure = func(context.Context) (m model.Measures, err error) {
+			m.Queues = make([]model.QueueMeasures, queues)
 			for i := range m.Queues {
 				m.Queues[i].Name = fmt.Sprint("q", i)
 			}
@@ -275,7 +276,7 @@ func TestMetricsGoToTheCollector(t *testing.T) {
 	}))
 	defer collector.Close()
 	b := setup(t, func(o *Options) { o.Exporter, o.OTLP, o.Interval = nil, collector.URL, time.Hour })
-	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -305,11 +306,11 @@ func TestHistogramCountsUpToItsBounds(t *testing.T) {
 
 // A shutdown cancels the collection that is under way, and then makes the last one.
 func TestACancelledCollectionSpoilsNoLaterOne(t *testing.T) {
-	tel, err := Setup(t.Context(), Options{Prometheus: "127.0.0.1:0", Measure: func(ctx context.Context) (broker.Measures, error) {
+	tel, err := Setup(t.Context(), Options{Prometheus: "127.0.0.1:0", Measure: func(ctx context.Context) (model.Measures, error) {
 		if ctx.Err() != nil {
-			return broker.Measures{}, ctx.Err()
+			return model.Measures{}, ctx.Err()
 		}
-		return broker.Measures{Queues: make([]broker.QueueMeasures, 1)}, nil
+		return model.Measures{Queues: make([]model.QueueMeasures, 1)}, nil
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -352,7 +353,7 @@ func BenchmarkMeasuredAttempt(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	u := &broker.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
+	u := &model.Unit{Messages: []broker.Message{message("m1", 0, nil)}}
 	b.ReportAllocs()
 	for b.Loop() {
 		s := tel.Attempt(&host.Attempt{Queue: "q", Plugin: "p", Number: 1, Unit: u, Start: epoch})
@@ -363,7 +364,7 @@ func BenchmarkMeasuredAttempt(b *testing.B) {
 
 func TestHistogramsLeadToTraces(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
-	tp, _ := b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, broker.Committed)
+	tp, _ := b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+b.MetricsAddr()+"/metrics", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 	"parley/internal/workflow"
 )
@@ -34,19 +35,19 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	b := setup(t, func(o *Options) {
 		o.Instance, o.CompactSpans = "anna:7", compact
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
-		o.Measure = func(context.Context) (broker.Measures, error) {
+		o.Measure = func(context.Context) (model.Measures, error) {
 			q := broker.QueueInfo{Transmit: []broker.TransmitInfo{{Waiting: 1}}, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Ever: 1}}}
 			q.RateLimit.Rate = broker.Rate{Count: 1, Per: time.Second}
 			q.MaxSize, q.Counts.Retrying = 1<<20, 1
 			q.Status, q.Counts.Ready, q.Oldest, q.At = broker.QueueActive, 1, time.Unix(1, 0), time.Now() // held back, since nothing receives
 			q.FinishedJobs.EvictedEarly = map[string]int64{"maxmemory": 1}
 			paused := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "paused", Topic: &broker.Topic{}}, Status: broker.QueueDisabled, Expired: 1}
-			searched := broker.QueueMeasures{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}, UnansweredRequests: new(int64), IsStalled: new(bool)}
+			searched := model.QueueMeasures{QueueInfo: q, JobCounts: map[broker.JobStatus]int64{broker.JobQueued: 1}, UnansweredRequests: new(int64), IsStalled: new(bool)}
 			searched.UnsentRuns, searched.HasBlockedSchedule, searched.HasLoneFailure = map[string]int64{"missed": 1}, new(bool), new(bool)
 			tenant := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "t-a"}}
 			held := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "held"}, Status: broker.QueueActive, Holds: []broker.Hold{{Reason: "full_target", Target: "paused"}}}
 			held.Counts.Ready = 1
-			return broker.Measures{Queues: []broker.QueueMeasures{searched, {QueueInfo: paused}, {QueueInfo: held}, {QueueInfo: tenant}}, Servers: []broker.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []broker.DatabaseReport{{Name: "shop"}}}, nil
+			return model.Measures{Queues: []model.QueueMeasures{searched, {QueueInfo: paused}, {QueueInfo: held}, {QueueInfo: tenant}}, Servers: []model.ServerMemory{{Addr: "redis:6379", Limit: 1}}, Masters: map[string]bool{"redis:6379": true}, Databases: []model.DatabaseReport{{Name: "shop"}}}, nil
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {
@@ -55,38 +56,38 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	b.WatchPools(func() []host.PoolInfo { return []host.PoolInfo{{Database: "shop"}} })
 	b.metrics.clientSent("orders", 1, epoch, broker.ErrInvalid)
 	b.metrics.clientSent("t-a", 1, epoch, nil)
-	b.deliverTo("t-a", []broker.Message{message("m0", 0, nil)}, host.Result{}, broker.Committed)
+	b.deliverTo("t-a", []broker.Message{message("m0", 0, nil)}, host.Result{}, model.Committed)
 	b.ScriptObserver()("turn", time.Millisecond)
 	b.ObserveRequest(httptest.NewRequest("GET", "/v1/queues/orders", nil), "/v1/queues/{queue}")(503)
 	b.ObserveRejectedWebhook("gh", "SignatureMismatch")
 	sent := broker.Outgoing{}
-	b.Produce("orders", &sent).End(broker.Receipt{MessageID: "m1", SequenceNumber: 7, Unrouted: true}, nil)
+	b.Produce("orders", &sent).End(model.Receipt{MessageID: "m1", SequenceNumber: 7, Unrouted: true}, nil)
 	two := b.Produce("orders", &broker.Outgoing{})
 	two.add(&broker.Outgoing{})
-	two.End(broker.Receipt{}, nil)
+	two.End(model.Receipt{}, nil)
 	sent.Properties["Tracestate"] = "malformed"
 	m := message("m1", 0, sent.Properties)
 	m.Conversation, m.Group, m.SessionID, m.Type = targetHandle, "order-17", "session", "type"
 	m.WaitingSince, m.Kind, m.Body = epoch, broker.KindError, sbxml.Encode(409, "no stock")
-	res := failed(broker.ReasonTrap, "unreachable")
+	res := failed(model.ReasonTrap, "unreachable")
 	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]host.LogLine, maxEvents+1)
 	res.Telemetry = &host.GuestTelemetry{Dropped: 1}
 	res.Calls = []host.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Path: "/charges", SpanID: [8]byte{1}}}
 	res.Statements = []host.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
-	b.deliver([]broker.Message{m}, res, broker.RolledBack)
-	ends := []broker.Effect{{Kind: broker.EffectBegin, Conversation: targetHandle, Group: "order-17"}, {Kind: broker.EffectSend, Conversation: targetHandle, Message: broker.Outgoing{Type: "answer"}}, {Kind: broker.EffectEnd, Conversation: targetHandle, Code: 409}}
-	b.deliverTo("news/Subscriptions/a", []broker.Message{message("m2", 0, nil)}, host.Result{Settlement: broker.Settlement{Effects: ends}}, broker.Committed)
+	b.deliver([]broker.Message{m}, res, model.RolledBack)
+	ends := []model.Effect{{Kind: model.EffectBegin, Conversation: targetHandle, Group: "order-17"}, {Kind: model.EffectSend, Conversation: targetHandle, Message: broker.Outgoing{Type: "answer"}}, {Kind: model.EffectEnd, Conversation: targetHandle, Code: 409}}
+	b.deliverTo("news/Subscriptions/a", []broker.Message{message("m2", 0, nil)}, host.Result{Settlement: model.Settlement{Effects: ends}}, model.Committed)
 	m.DeliveryCount = 1
-	b.deliver([]broker.Message{m, m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, broker.Committed)
-	b.Died(&broker.DeadAttempt{Queue: "orders", Message: m, Uncertain: true})
-	b.deliver(jobMessage("j1"), host.Result{}, broker.Committed)
+	b.deliver([]broker.Message{m, m}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Index: 1, Reason: "Unwanted"}}}}, model.Committed)
+	b.Died(&model.DeadAttempt{Queue: "orders", Message: m, Uncertain: true})
+	b.deliver(jobMessage("j1"), host.Result{}, model.Committed)
 	b.deliver(jobMessage("j2"), host.Result{Workflow: &workflow.Report{
 		Kind: "step", Step: "charge", Outcome: broker.JobFailed, Began: epoch,
 		Waits: []workflow.Wait{{Kind: "child", Status: "failed"}, {Kind: "signal", Status: "timed_out"}, {Kind: "sleep", Status: "cancelled"}},
-	}}, broker.Committed)
-	onTrial := b.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: &broker.Unit{Messages: jobMessage("j3")}, Start: epoch, Trial: "canary"})
+	}}, model.Committed)
+	onTrial := b.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: &model.Unit{Messages: jobMessage("j3")}, Start: epoch, Trial: "canary"})
 	onTrial.Ran(&host.Result{})
-	onTrial.Settled(host.Settled{Consequence: broker.Committed})
+	onTrial.Settled(host.Settled{Consequence: model.Committed})
 	b.LeaseLost("orders", "r", 1)
 	b.queue(&deadLetterEvent{b.Telemetry, broker.Event{Queue: "orders"}})
 	return b

@@ -21,6 +21,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
@@ -33,16 +34,16 @@ type ending struct {
 }
 
 var terminalFailures = map[string]ending{
-	"last delivery":   {failed(broker.ReasonTrap, ""), host.Settled{Consequence: broker.DeadLettered}},
-	"asked for":       {host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictDeadLetter}}, host.Settled{Consequence: broker.DeadLettered}},
-	"in a commit":     {res: host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter}}}}},
-	"rejected commit": {settled: host.Settled{Consequence: broker.Refused, WasLast: true}},
+	"last delivery":   {failed(model.ReasonTrap, ""), host.Settled{Consequence: model.DeadLettered}},
+	"asked for":       {host.Result{Settlement: model.Settlement{Verdict: model.VerdictDeadLetter}}, host.Settled{Consequence: model.DeadLettered}},
+	"in a commit":     {res: host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter}}}}},
+	"rejected commit": {settled: host.Settled{Consequence: model.Refused, WasLast: true}},
 	"workflow":        {res: host.Result{Workflow: &workflow.Report{Outcome: broker.JobFailed}}},
-	"queue off":       {failed(broker.ReasonTrap, ""), host.Settled{Consequence: broker.QueueTurned}},
+	"queue off":       {failed(model.ReasonTrap, ""), host.Settled{Consequence: model.QueueTurned}},
 }
 
 func (e ending) run(t *Telemetry, queue string, number int) {
-	e.res.Settlement.Unit = &broker.Unit{Messages: []broker.Message{{MessageID: "m", SequenceNumber: int64(number)}}}
+	e.res.Settlement.Unit = &model.Unit{Messages: []broker.Message{{MessageID: "m", SequenceNumber: int64(number)}}}
 	now := time.Now()
 	at := t.Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Number: 1, Unit: e.res.Settlement.Unit, Start: now})
 	at.Ran(&e.res)

@@ -1,22 +1,25 @@
 package tracing
 
-import "parley/broker"
+import (
+	"parley/broker"
+	"parley/internal/model"
+)
 
 // outcomes are the values of parley.outcome.
 var outcomes = [...]string{
-	broker.Committed:    "committed",
-	broker.RolledBack:   "rolled_back",
-	broker.DeadLettered: "dead_lettered",
-	broker.QueueTurned:  "queue_turned_off",
-	broker.Released:     "released",
-	broker.Refused:      "refused",
-	broker.Lost:         "lost",
-	broker.Deferred:     "committed", // a handler defers as part of a commit
-	broker.Postponed:    "postponed",
+	model.Committed:    "committed",
+	model.RolledBack:   "rolled_back",
+	model.DeadLettered: "dead_lettered",
+	model.QueueTurned:  "queue_turned_off",
+	model.Released:     "released",
+	model.Refused:      "refused",
+	model.Lost:         "lost",
+	model.Deferred:     "committed", // a handler defers as part of a commit
+	model.Postponed:    "postponed",
 }
 
 // Outcome returns the value of the attribute parley.outcome for a consequence.
-func Outcome(c broker.Consequence) string { return outcomes[c] }
+func Outcome(c model.Consequence) string { return outcomes[c] }
 
 // outcome returns the value of parley.outcome.
 func (at *attempt) outcome() string {
@@ -41,7 +44,7 @@ func (at *attempt) description() string {
 		return at.result.Workflow.Error
 	case at.settled.Err != nil:
 		return at.settled.Err.Error()
-	case s.Verdict == broker.VerdictDeadLetter:
+	case s.Verdict == model.VerdictDeadLetter:
 		return s.Description
 	}
 	return s.FailText
@@ -51,9 +54,9 @@ func (at *attempt) description() string {
 // fixes does not mark the trace as failed.
 func (at *attempt) final() bool {
 	switch at.settled.Consequence {
-	case broker.DeadLettered, broker.QueueTurned:
+	case model.DeadLettered, model.QueueTurned:
 		return true
-	case broker.RolledBack:
+	case model.RolledBack:
 		return at.result.Workflow != nil && at.result.Workflow.LastTry && !at.uncertain
 	}
 	return false
@@ -63,23 +66,23 @@ func (at *attempt) final() bool {
 // for the last failure of a step, which its workflow may catch.
 func (at *attempt) isTerminalFailure() bool {
 	switch at.settled.Consequence {
-	case broker.DeadLettered, broker.QueueTurned:
+	case model.DeadLettered, model.QueueTurned:
 		return true
-	case broker.Committed:
-		return at.deadLetters || at.workflowFailed() || at.settled.Retried == broker.DeadLettered || at.settled.Retried == broker.QueueTurned
+	case model.Committed:
+		return at.deadLetters || at.workflowFailed() || at.settled.Retried == model.DeadLettered || at.settled.Retried == model.QueueTurned
 	}
 	return at.settled.WasLast
 }
 
 // workflowFailed reports whether the attempt committed the failure of its workflow.
 func (at *attempt) workflowFailed() bool {
-	return at.result.Workflow != nil && at.settled.Consequence == broker.Committed && at.jobStatus() == broker.JobFailed
+	return at.result.Workflow != nil && at.settled.Consequence == model.Committed && at.jobStatus() == broker.JobFailed
 }
 
 // errorType is the reason that parley trace shows. It names a committed workflow failure too, which metrics and the attempt's span count as a success.
 func (at *attempt) errorType() string {
 	if at.workflowFailed() {
-		return broker.ReasonWorkflowFailed
+		return model.ReasonWorkflowFailed
 	}
 	return at.reason()
 }
@@ -87,15 +90,15 @@ func (at *attempt) errorType() string {
 // jobStatus returns the status in which the attempt leaves its job, or "" if the job goes on.
 func (at *attempt) jobStatus() broker.JobStatus {
 	switch c := at.settled.Consequence; {
-	case at.result.Workflow != nil && c != broker.DeadLettered && (c != broker.Committed || !at.deadLetters):
-		if c == broker.Committed {
+	case at.result.Workflow != nil && c != model.DeadLettered && (c != model.Committed || !at.deadLetters):
+		if c == model.Committed {
 			return at.result.Workflow.Outcome
 		}
 	case at.cancelled():
 		return broker.JobCancelled
-	case c == broker.DeadLettered, c == broker.Committed && at.deadLetters:
+	case c == model.DeadLettered, c == model.Committed && at.deadLetters:
 		return broker.JobFailed
-	case c == broker.Committed:
+	case c == model.Committed:
 		return broker.JobCompleted
 	}
 	return ""

@@ -3,7 +3,7 @@ package tracing
 import (
 	"go.opentelemetry.io/otel/attribute"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // peer is where a message goes. Span names use the destination only, because each conversation has a handle of its own.
@@ -15,7 +15,7 @@ type peer struct {
 
 // peerOf returns the peer of e, one of the effects of an attempt at u. The far service is known for conversations that the unit is on or that
 // the attempt begins.
-func peerOf(e *broker.Effect, u *broker.Unit, effects []broker.Effect) peer {
+func peerOf(e *model.Effect, u *model.Unit, effects []model.Effect) peer {
 	if e.Queue != "" {
 		return peer{destination: e.Queue}
 	}
@@ -30,7 +30,7 @@ func peerOf(e *broker.Effect, u *broker.Unit, effects []broker.Effect) peer {
 		}
 	}
 	for i := range effects {
-		if begin := &effects[i]; begin.Kind == broker.EffectBegin && begin.Conversation == e.Conversation {
+		if begin := &effects[i]; begin.Kind == model.EffectBegin && begin.Conversation == e.Conversation {
 			return peer{begin.To, e.Conversation, begin.Group}
 		}
 	}
@@ -72,7 +72,7 @@ func conversationAttributes(handle, group string) []attribute.KeyValue {
 	if group == handle {
 		group = ""
 	}
-	id := broker.ConversationID(handle)
+	id := model.ConversationID(handle)
 	if id == handle {
 		handle = ""
 	}

@@ -6,19 +6,20 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestSpansOfAConversationAreNamedAfterTheFarService(t *testing.T) {
 	b := setup(t, nil)
 	request := message("m1", 0, nil)
 	request.Conversation, request.Group, request.FarService = "c1", "order-17", "//shop/Client"
-	b.deliver([]broker.Message{request}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
-		{Kind: broker.EffectSend, Conversation: "c1"},
-		{Kind: broker.EffectEnd, Conversation: "c1"},
-		{Kind: broker.EffectBegin, Conversation: "c2", To: "//shop/Bills", Group: "bill-9"},
-		{Kind: broker.EffectSend, Conversation: "c2"},
-		{Kind: broker.EffectSend, Conversation: "c3"}, // a handle from state
-	}}}, broker.Committed)
+	b.deliver([]broker.Message{request}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
+		{Kind: model.EffectSend, Conversation: "c1"},
+		{Kind: model.EffectEnd, Conversation: "c1"},
+		{Kind: model.EffectBegin, Conversation: "c2", To: "//shop/Bills", Group: "bill-9"},
+		{Kind: model.EffectSend, Conversation: "c2"},
+		{Kind: model.EffectSend, Conversation: "c3"}, // a handle from state
+	}}}, model.Committed)
 	dialogs := b.Dialogs(stockDialogs{})
 	if _, err := dialogs.SendOn(t.Context(), "c4", broker.Outgoing{}); err != nil {
 		t.Fatal(err)
@@ -38,14 +39,14 @@ func TestSpansOfAConversationAreNamedAfterTheFarService(t *testing.T) {
 }
 
 // stockDialogs has every conversation lead to //shop/Stock.
-type stockDialogs struct{ broker.Dialogs }
+type stockDialogs struct{ model.Dialogs }
 
 func (stockDialogs) Endpoint(context.Context, string) (broker.Endpoint, error) {
 	return broker.Endpoint{FarService: "//shop/Stock"}, nil
 }
 
-func (stockDialogs) SendOn(context.Context, string, broker.Outgoing) (broker.Receipt, error) {
-	return broker.Receipt{}, nil
+func (stockDialogs) SendOn(context.Context, string, broker.Outgoing) (model.Receipt, error) {
+	return model.Receipt{}, nil
 }
 
 // TestAGRPCEndpointNeedsNoScheme: as the OTLP specification says, it then uses TLS unless OTEL_EXPORTER_OTLP_INSECURE is true.

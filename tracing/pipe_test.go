@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -27,7 +28,7 @@ func TestBatchesAreCutByBytes(t *testing.T) {
 		for range maxEvents {
 			res.Logs = append(res.Logs, line)
 		}
-		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, res, broker.Committed)
+		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, res, model.Committed)
 	}
 	if err := b.Flush(t.Context()); err != nil {
 		t.Fatal(err)
@@ -51,7 +52,7 @@ func TestTheEndIsShortAndCountsExactly(t *testing.T) {
 			b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = url, nil, 2000 })
 			const attempts = 10_000
 			for i := range attempts {
-				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
+				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 			defer cancel()
@@ -71,7 +72,7 @@ func TestTheLastSpansAreExported(t *testing.T) {
 	r := &receiver{}
 	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	for i := range 1000 {
-		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 	}
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Error(err)
@@ -87,7 +88,7 @@ func TestWhatACollectorRejectsIsCounted(t *testing.T) {
 		r := &receiver{reject: 2}
 		url := map[string]func(*testing.T) string{"http": r.serveHTTP, "grpc": r.serveGRPC}[over](t)
 		b := setup(t, func(o *Options) { o.OTLP, o.Exporter = url, nil })
-		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 		if err := b.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -166,7 +167,7 @@ func TestTheFirstWarningHasTheAdvice(t *testing.T) {
 		{"http", "grpc", "use grpc://"}, {"grpc", "http", "use http://"}, {"http", "redis", "is not a collector"},
 	} {
 		b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.SpansOnly = c.said+"://"+at[c.there], nil, true })
-		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, broker.Committed)
+		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 		if err := b.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}

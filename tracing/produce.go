@@ -7,6 +7,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Production traces a send from outside a handler.
@@ -24,7 +25,7 @@ type Production struct {
 	live    trace.Span // of Options.TracerProvider; nil without one
 	start   time.Time
 	end     time.Time
-	receipt broker.Receipt
+	receipt model.Receipt
 	err     error
 }
 
@@ -91,7 +92,7 @@ func (t *Telemetry) ambient() carried {
 }
 
 // End emits the span with the send's receipt r or its error err. It does nothing on a nil Production.
-func (p *Production) End(r broker.Receipt, err error) {
+func (p *Production) End(r model.Receipt, err error) {
 	if p == nil || !p.context().IsSampled() {
 		return
 	}

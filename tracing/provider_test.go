@@ -18,29 +18,30 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // keptSender keeps the message that it is given.
 type keptSender struct {
-	broker.Sender
+	model.Sender
 	sent broker.Outgoing
 }
 
-func (s *keptSender) Send(_ context.Context, _ string, msgs ...broker.Outgoing) ([]broker.Receipt, error) {
+func (s *keptSender) Send(_ context.Context, _ string, msgs ...broker.Outgoing) ([]model.Receipt, error) {
 	s.sent = msgs[0]
-	return make([]broker.Receipt, 1), nil
+	return make([]model.Receipt, 1), nil
 }
 
 // relay sends a message with ctx, and handles it with an attempt that calls handler and sends another message, which it returns.
 func relay(ctx context.Context, b *bundle, handler func(context.Context)) broker.Outgoing {
 	var sender keptSender
 	_, _ = b.Sender(&sender).Send(ctx, "orders", broker.Outgoing{})
-	unit := &broker.Unit{Messages: []broker.Message{message("m1", 0, sender.sent.Properties)}}
+	unit := &model.Unit{Messages: []broker.Message{message("m1", 0, sender.sent.Properties)}}
 	span := b.Attempt(&host.Attempt{Queue: "orders", Plugin: "p", Number: 1, Unit: unit, Start: epoch})
 	handler(span.(host.ContextCarrier).Context(context.Background()))
-	res := host.Result{Settlement: broker.Settlement{Unit: unit, Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}}}}
+	res := host.Result{Settlement: model.Settlement{Unit: unit, Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "out"}}}}
 	span.Ran(&res)
-	span.Settled(host.Settled{Consequence: broker.Committed, Start: epoch, End: epoch})
+	span.Settled(host.Settled{Consequence: model.Committed, Start: epoch, End: epoch})
 	return res.Settlement.Effects[0].Message
 }
 
@@ -69,7 +70,7 @@ func TestACallersTracerProviderGetsOneConnectedTrace(t *testing.T) {
 	if got := extract(next.Properties); got.SpanID() != b.named("send out").SpanContext.SpanID() || got.TraceID() != request.SpanContext().TraceID() {
 		t.Errorf("the staged message carries %v", next.Properties)
 	}
-	if got := value(b.named("process orders"), "parley.outcome"); got != outcomes[broker.Committed] {
+	if got := value(b.named("process orders"), "parley.outcome"); got != outcomes[model.Committed] {
 		t.Errorf("outcome %q", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/instrumentation"
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Some counters live in Redis. They are older than the host that exports them, and every host reads the same values.
@@ -24,7 +24,7 @@ var totalNames = map[string]bool{
 }
 
 // totalsOf returns a queue's values, each under the name of its metric, a space and its parley.reason.
-func totalsOf(q *broker.QueueMeasures) map[string]int64 {
+func totalsOf(q *model.QueueMeasures) map[string]int64 {
 	totals := map[string]int64{metricNames.QueueArrivals + " ": q.Arrived, metricNames.QueueExpired + " ": q.Expired, metricNames.Unrouted + " ": q.Unrouted}
 	for _, r := range q.DeadReasons {
 		totals[metricNames.DeadAdded+" "] += r.Ever
@@ -84,7 +84,7 @@ func (qt *queueTotals) claim(ctx context.Context) {
 	running.Wait()
 }
 
-func (qt *queueTotals) claimQueue(ctx context.Context, q *broker.QueueMeasures, asked map[string]int64) {
+func (qt *queueTotals) claimQueue(ctx context.Context, q *model.QueueMeasures, asked map[string]int64) {
 	totals := totalsOf(q)
 	var increases map[string]int64
 	if !maps.Equal(totals, asked) {
@@ -186,7 +186,7 @@ func textIn(set attribute.Set, key attribute.Key) string {
 
 // creationTimes returns when the series of each label began. Where an early release has recorded none it is the zero time, which OTLP
 // exports as unknown.
-func (qt *queueTotals) creationTimes(queues []broker.QueueMeasures) map[string]time.Time {
+func (qt *queueTotals) creationTimes(queues []model.QueueMeasures) map[string]time.Time {
 	created := map[string]time.Time{}
 	for i := range queues {
 		name, start := qt.g.m.groups.queue(queues[i].Name), queues[i].Created

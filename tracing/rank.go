@@ -6,7 +6,7 @@ import (
 
 	"go.opentelemetry.io/otel/log"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // rank orders telemetry by how much it would be missed. At a limit, the lowest is dropped first.
@@ -35,7 +35,7 @@ func (at *attempt) rank() rank {
 	switch c := at.settled.Consequence; {
 	case at.isTerminalFailure() || at.final():
 		return rankTerminal
-	case c != broker.Released && (at.hasFailed || c != broker.Committed && c != broker.Deferred): // without its ending, a trace reads as failed
+	case c != model.Released && (at.hasFailed || c != model.Committed && c != model.Deferred): // without its ending, a trace reads as failed
 		return rankFailed
 	case at.external:
 		return rankOfSuccess(at.ended.Sub(at.start))

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // This file has the exceptions to sampling by trace id: a trace that continues another inherits its decision, and the attempts at a message that
@@ -89,11 +90,11 @@ func (*untraced) IsSampled() bool { return false }
 func (at *attempt) sampleIfFailing() {
 	c := at.settled.Consequence
 	switch {
-	case at.final() || at.isTerminalFailure() || c == broker.Refused: // a handler cannot see that its commit was rejected
+	case at.final() || at.isTerminalFailure() || c == model.Refused: // a handler cannot see that its commit was rejected
 		at.sampleFailure()
-	case c == broker.RolledBack || at.settled.Retried == broker.RolledBack || c == broker.Lost || c == broker.Postponed && at.hasFailed:
+	case c == model.RolledBack || at.settled.Retried == model.RolledBack || c == model.Lost || c == model.Postponed && at.hasFailed:
 		at.sampleRetry(&at.t.retryLimit)
-	case at.hasFailed && c != broker.Released:
+	case at.hasFailed && c != model.Released:
 		at.sampleRetry(&at.t.endingLimit)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -36,7 +37,7 @@ func TestARetryInheritsTheSamplingDecision(t *testing.T) {
 			for _, sender := range []string{producer, unsampledProducer, ""} {
 				var flags []string
 				for failures := range 3 {
-					tp, _ := b.deliver([]broker.Message{message(fmt.Sprint("m", i), failures, sentBy(sender))}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
+					tp, _ := b.deliver([]broker.Message{message(fmt.Sprint("m", i), failures, sentBy(sender))}, failed(model.ReasonTrap, "x"), model.RolledBack)
 					flags = append(flags, tp[53:])
 				}
 				canInherit := sender != "" || name == "own"
@@ -60,26 +61,26 @@ func exceptionOf(s tracetest.SpanStub) (parts []string) {
 }
 
 func TestAFailureIsExportedWholeAtAnyRatio(t *testing.T) {
-	trap := failed(broker.ReasonTrap, "unreachable")
+	trap := failed(model.ReasonTrap, "unreachable")
 	trap.Trap = "wasm stack trace"
-	thrown := failed(broker.ReasonHandlerError, "TypeError")
+	thrown := failed(model.ReasonHandlerError, "TypeError")
 	thrown.Logs = []host.LogLine{{Stream: "log", Level: int(slog.LevelError), Text: "TypeError\n    at handler.ts:1"}}
-	single := host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "Unwanted"}}}}
+	single := host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Reason: "Unwanted"}}}}
 	for name, c := range map[string]struct {
 		res       host.Result
-		ends      broker.Consequence
+		ends      model.Consequence
 		exception string
 	}{
-		"dead letter":        {trap, broker.DeadLettered, "Trap|unreachable|wasm stack trace"},
-		"queue off":          {thrown, broker.QueueTurned, "HandlerError|TypeError|TypeError\n    at handler.ts:1"},
-		"Go panic":           {failed("HandlerError", "panic: x\n\ngoroutine 1"), broker.DeadLettered, "HandlerError|panic: x\n\ngoroutine 1|panic: x\n\ngoroutine 1"},
-		"failed workflow":    {host.Result{Workflow: &workflow.Report{Outcome: broker.JobFailed, Error: "no", Stack: "flow.py"}}, broker.Committed, "WorkflowFailed|no|flow.py"},
-		"single dead letter": {single, broker.Committed, ""},
-		"rejected commit":    {host.Result{}, broker.Refused, "EffectsRefused"},
+		"dead letter":        {trap, model.DeadLettered, "Trap|unreachable|wasm stack trace"},
+		"queue off":          {thrown, model.QueueTurned, "HandlerError|TypeError|TypeError\n    at handler.ts:1"},
+		"Go panic":           {failed("HandlerError", "panic: x\n\ngoroutine 1"), model.DeadLettered, "HandlerError|panic: x\n\ngoroutine 1|panic: x\n\ngoroutine 1"},
+		"failed workflow":    {host.Result{Workflow: &workflow.Report{Outcome: broker.JobFailed, Error: "no", Stack: "flow.py"}}, model.Committed, "WorkflowFailed|no|flow.py"},
+		"single dead letter": {single, model.Committed, ""},
+		"rejected commit":    {host.Result{}, model.Refused, "EffectsRefused"},
 	} {
 		for sampler, b := range atRatio(t, 1e-12) {
 			t.Run(name+"/"+sampler, func(t *testing.T) {
-				b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, broker.Committed)
+				b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, model.Committed)
 				res := c.res
 				res.Logs = append([]host.LogLine{{Time: epoch.Add(-time.Hour), Stream: "log", Text: "hello"}}, res.Logs...)
 				res.Spans, res.Calls = []host.GuestSpan{{Name: "own", Start: epoch, End: epoch}}, []host.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}}
@@ -105,7 +106,7 @@ func TestOnlyAlwaysOffExportsNoFailure(t *testing.T) {
 				return map[string]string{"OTEL_TRACES_SAMPLER": sampler, "OTEL_TRACES_SAMPLER_ARG": "0"}[name]
 			}
 		})
-		b.deliver([]broker.Message{message("m1", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.DeadLettered)
+		b.deliver([]broker.Message{message("m1", 0, nil)}, failed(model.ReasonTrap, "x"), model.DeadLettered)
 		if got := names(b.spans()); len(got) > 0 != want {
 			t.Errorf("%s: got the spans %v", sampler, got)
 		}
@@ -128,7 +129,7 @@ func TestFailuresAreLimitedForEachQueue(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
 	for b.failureLimit.admits("orders", time.Now().Add(time.Hour)) {
 	}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.DeadLettered)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(model.ReasonTrap, "x"), model.DeadLettered)
 	if got := samples(page(t, b), `^parley_telemetry_dropped_total.*failure_limit`, "parley_reason"); len(b.spans()) > 0 || !slices.Equal(got, []string{"failure_limit 1"}) {
 		t.Errorf("spans %v, dropped %v", names(b.spans()), got)
 	}
@@ -139,13 +140,13 @@ func TestTheSendersTraceLeadsToADeadLetterWithoutATraceID(t *testing.T) {
 	m := message("m1", 2, sentBy(unsampledProducer))
 	for name, fail := range map[string]func(*bundle){
 		"crash": func(b *bundle) {
-			b.Died(&broker.DeadAttempt{Queue: "orders", Message: m, Consequence: broker.DeadLettered})
+			b.Died(&model.DeadAttempt{Queue: "orders", Message: m, Consequence: model.DeadLettered})
 		},
 		"expired lock": func(b *bundle) {
-			b.Died(&broker.DeadAttempt{Queue: "orders", Token: "t", Message: m, Consequence: broker.DeadLettered})
+			b.Died(&model.DeadAttempt{Queue: "orders", Token: "t", Message: m, Consequence: model.DeadLettered})
 		},
 		"in a commit": func(b *bundle) {
-			b.deliver([]broker.Message{m}, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter}}}}, broker.Committed)
+			b.deliver([]broker.Message{m}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter}}}}, model.Committed)
 		},
 	} {
 		b := setup(t, nil)
@@ -159,10 +160,10 @@ func TestTheSendersTraceLeadsToADeadLetterWithoutATraceID(t *testing.T) {
 
 func TestTheLastFailureOfAWorkersStepIsExported(t *testing.T) {
 	for sampler, b := range atRatio(t, 1e-12) {
-		d := broker.Delivery{Token: "t", Unit: &broker.Unit{Messages: jobMessage("j")}}
+		d := model.Delivery{Token: "t", Unit: &model.Unit{Messages: jobMessage("j")}}
 		_, tp := b.Received(t.Context(), "orders", d)
 		for _, isLast := range []bool{false, true} {
-			step := workflow.StepAttempt{Kind: "step", Name: "charge", Reason: broker.ReasonHandlerError, Error: "declined", LastTry: isLast}
+			step := workflow.StepAttempt{Kind: "step", Name: "charge", Reason: model.ReasonHandlerError, Error: "declined", LastTry: isLast}
 			b.Advancing("orders", d, &workflow.Round{Report: &workflow.Report{Attempts: []workflow.StepAttempt{step}, Stack: "flow.py"}})()
 		}
 		s := b.named("step charge")
@@ -176,13 +177,13 @@ func TestEachAttemptAtAMessageThatFailsIsExportedAtAnyRatio(t *testing.T) {
 	for sampler, b := range atRatio(t, 1e-12) {
 		resubmitted := message("again", 0, nil)
 		resubmitted.Resubmitted = 3
-		postponed := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictPostpone}}
-		b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, broker.Committed)
-		b.deliver([]broker.Message{message("snoozes", 0, nil)}, postponed, broker.Postponed)
-		b.deliver([]broker.Message{message("m", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
-		b.deliver([]broker.Message{message("m", 1, nil)}, postponed, broker.Postponed)
-		b.deliver([]broker.Message{message("m", 1, nil)}, host.Result{}, broker.Committed)
-		b.deliver([]broker.Message{resubmitted}, host.Result{}, broker.Committed)
+		postponed := host.Result{Settlement: model.Settlement{Verdict: model.VerdictPostpone}}
+		b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, model.Committed)
+		b.deliver([]broker.Message{message("snoozes", 0, nil)}, postponed, model.Postponed)
+		b.deliver([]broker.Message{message("m", 0, nil)}, failed(model.ReasonTrap, "x"), model.RolledBack)
+		b.deliver([]broker.Message{message("m", 1, nil)}, postponed, model.Postponed)
+		b.deliver([]broker.Message{message("m", 1, nil)}, host.Result{}, model.Committed)
+		b.deliver([]broker.Message{resubmitted}, host.Result{}, model.Committed)
 		var got []string
 		for _, s := range b.spans() {
 			if s.Name == "process orders" {
@@ -199,9 +200,9 @@ func TestAFloodOfRetriesHidesNoEndingAndRaisesNoAlert(t *testing.T) {
 	b := setup(t, func(o *Options) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
 	for b.retryLimit.admits("orders", time.Now().Add(time.Hour)) {
 	}
-	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(broker.ReasonTrap, "x"), broker.RolledBack)
-	b.deliver([]broker.Message{message("m1", 1, nil)}, host.Result{}, broker.Committed)
-	b.deliver([]broker.Message{message("m2", 1, nil)}, failed(broker.ReasonTrap, "x"), broker.DeadLettered)
+	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(model.ReasonTrap, "x"), model.RolledBack)
+	b.deliver([]broker.Message{message("m1", 1, nil)}, host.Result{}, model.Committed)
+	b.deliver([]broker.Message{message("m2", 1, nil)}, failed(model.ReasonTrap, "x"), model.DeadLettered)
 	if got := strings.Count(fmt.Sprint(names(b.spans())), "process orders"); got != 2 {
 		t.Errorf("got %d attempts, want the commit and the dead letter", got)
 	}

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Sender wraps s to emit a PRODUCER span for each call and inject its context into the messages. Messages that already carry a context get a child span
 // of that context, one per distinct context. It also counts the messages. Without any telemetry it returns s.
-func (t *Telemetry) Sender(s broker.Sender) broker.Sender {
+func (t *Telemetry) Sender(s model.Sender) model.Sender {
 	if t.Observer() == nil {
 		return s
 	}
@@ -18,12 +19,12 @@ func (t *Telemetry) Sender(s broker.Sender) broker.Sender {
 }
 
 type tracedSender struct {
-	broker.Sender
+	model.Sender
 	t *Telemetry
 }
 
-// Send implements broker.Sender.
-func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) (receipts []broker.Receipt, err error) {
+// Send implements model.Sender.
+func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) (receipts []model.Receipt, err error) {
 	start := time.Now()
 	if s.t.traces {
 		receipts, err = s.sendWithSpans(ctx, queue, msgs)
@@ -34,7 +35,7 @@ func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Out
 	return receipts, err
 }
 
-func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []broker.Outgoing) ([]broker.Receipt, error) {
+func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []broker.Outgoing) ([]model.Receipt, error) {
 	msgs = slices.Clone(msgs) // do not modify the caller's messages
 	shared := map[carried]*production{}
 	for i := range msgs {
@@ -47,7 +48,7 @@ func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []br
 	}
 	receipts, err := s.Sender.Send(ctx, queue, msgs...)
 	for _, p := range shared {
-		var first broker.Receipt
+		var first model.Receipt
 		if err == nil {
 			first = receipts[p.first]
 		}
@@ -63,7 +64,7 @@ type production struct {
 }
 
 // Dialogs returns d with a PRODUCER span for each message that is sent on a conversation. Without any telemetry it is d itself.
-func (t *Telemetry) Dialogs(d broker.Dialogs) broker.Dialogs {
+func (t *Telemetry) Dialogs(d model.Dialogs) model.Dialogs {
 	if t.Observer() == nil {
 		return d
 	}
@@ -71,12 +72,12 @@ func (t *Telemetry) Dialogs(d broker.Dialogs) broker.Dialogs {
 }
 
 type tracedDialogs struct {
-	broker.Dialogs
+	model.Dialogs
 	t *Telemetry
 }
 
-// SendOn implements broker.Dialogs.
-func (d tracedDialogs) SendOn(ctx context.Context, handle string, m broker.Outgoing) (broker.Receipt, error) {
+// SendOn implements model.Dialogs.
+func (d tracedDialogs) SendOn(ctx context.Context, handle string, m broker.Outgoing) (model.Receipt, error) {
 	p := d.t.produce(ctx, "", &m)
 	if p != nil && p.context().IsSampled() {
 		e, _ := d.Dialogs.Endpoint(ctx, handle) // SendOn reports the error

@@ -6,13 +6,14 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // This file gives the messages that an attempt stages their trace context.
 
 // send is a staged message with its own trace context, or an END or timer that will produce such a message.
 type send struct {
-	kind    string // broker.StepEnd or StepTimer; "" for a message
+	kind    string // model.StepEnd or StepTimer; "" for a message
 	to      peer
 	id      trace.SpanID
 	live    trace.Span        // of Options.TracerProvider; it is ended only if the attempt commits
@@ -25,7 +26,7 @@ type send struct {
 
 // injectInto gives each staged message, and each effect that makes the broker write one, the context of its own PRODUCER span. A context that the
 // handler set is kept if it belongs to this trace and is not just a copy of the incoming one, or if it is passed on from one of a batch's messages.
-func (at *attempt) injectInto(u *broker.Unit, effects []broker.Effect) {
+func (at *attempt) injectInto(u *model.Unit, effects []model.Effect) {
 	sends := 0
 	for i := range effects {
 		if _, produces := produced(u, &effects[i]); produces {
@@ -89,7 +90,7 @@ func sampledIf(sc trace.SpanContext, mayBe bool) trace.SpanContext {
 }
 
 // chainState is extendChain for a message that the attempt stages.
-func (at *attempt) chainState(e *broker.Effect, width int) (_ trace.TraceState, isFull bool) {
+func (at *attempt) chainState(e *model.Effect, width int) (_ trace.TraceState, isFull bool) {
 	if !at.traced {
 		return at.context.TraceState(), false
 	}
@@ -98,16 +99,16 @@ func (at *attempt) chainState(e *broker.Effect, width int) (_ trace.TraceState, 
 }
 
 // produced reports whether e results in a message, and the kind of step. Ending a conversation that the far side has already ended sends nothing.
-func produced(u *broker.Unit, e *broker.Effect) (kind string, ok bool) {
+func produced(u *model.Unit, e *model.Effect) (kind string, ok bool) {
 	switch e.Kind {
-	case broker.EffectSend, broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
+	case model.EffectSend, model.EffectSendTo, model.EffectSignal, model.EffectCancelJob:
 		return "", true
-	case broker.EffectChild:
-		return "", e.Text != broker.ChildCancel
-	case broker.EffectTimer:
-		return broker.StepTimer, e.After > 0 || e.Cron != ""
-	case broker.EffectEnd:
-		return broker.StepEnd, u == nil || !slices.ContainsFunc(u.Messages, func(m broker.Message) bool {
+	case model.EffectChild:
+		return "", e.Text != model.ChildCancel
+	case model.EffectTimer:
+		return model.StepTimer, e.After > 0 || e.Cron != ""
+	case model.EffectEnd:
+		return model.StepEnd, u == nil || !slices.ContainsFunc(u.Messages, func(m broker.Message) bool {
 			return m.Conversation == e.Conversation && (m.Kind == broker.KindEndDialog || m.Kind == broker.KindError)
 		})
 	}

@@ -26,6 +26,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // lines is a log for tests. Safe for concurrent use.
@@ -128,12 +129,12 @@ func message(id string, n int, props map[string]string) broker.Message {
 }
 
 // deliver goes through one attempt at messages and returns its traceparent and what was staged.
-func (b *bundle) deliver(messages []broker.Message, res host.Result, c broker.Consequence) (string, []broker.Effect) {
+func (b *bundle) deliver(messages []broker.Message, res host.Result, c model.Consequence) (string, []model.Effect) {
 	b.t.Helper()
 	return b.deliverTo("orders", messages, res, c)
 }
 
-func (b *bundle) deliverTo(queue string, messages []broker.Message, res host.Result, c broker.Consequence) (string, []broker.Effect) {
+func (b *bundle) deliverTo(queue string, messages []broker.Message, res host.Result, c model.Consequence) (string, []model.Effect) {
 	b.t.Helper()
 	n := 0
 	for _, m := range messages {
@@ -142,10 +143,10 @@ func (b *bundle) deliverTo(queue string, messages []broker.Message, res host.Res
 	o := b.Observer()
 	span := o.Attempt(&host.Attempt{
 		Queue: queue, Plugin: "stock", Digest: "d1", Reader: "h:1:1", Number: n + 1,
-		Unit: &broker.Unit{Messages: messages}, Start: epoch,
+		Unit: &model.Unit{Messages: messages}, Start: epoch,
 	})
 	tp := span.Traceparent()
-	res.Settlement.Unit = &broker.Unit{Messages: messages}
+	res.Settlement.Unit = &model.Unit{Messages: messages}
 	span.Ran(&res)
 	effects := res.Settlement.Effects
 	span.Settled(host.Settled{Consequence: c, Start: time.Now(), End: time.Now()})
@@ -153,7 +154,7 @@ func (b *bundle) deliverTo(queue string, messages []broker.Message, res host.Res
 }
 
 func failed(reason, text string) host.Result {
-	return host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: text}}
+	return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailReason: reason, FailText: text}}
 }
 
 // receiver is an OTLP collector of traces, over HTTP and gRPC.

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Limits on the trail steps that are queued, and on those stored per call.
@@ -81,7 +82,7 @@ func (c *commitSteps) admits(queue string, now time.Time) bool {
 }
 
 func (at *attempt) isPlainCommit() bool {
-	return at.settled.Consequence == broker.Committed && !at.isRetry && len(at.apart) == 0
+	return at.settled.Consequence == model.Committed && !at.isRetry && len(at.apart) == 0
 }
 
 // stepper is an operation that is recorded as a trail step.
@@ -101,15 +102,15 @@ func (t *Telemetry) endSteps(ctx context.Context) {
 // kept reports whether the attempt is recorded for parley trace, as it always is if it did not consume all its messages, or follows one that did not commit.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence
-	return at.t.steps != nil && (at.traced || at.cancelled() || c != broker.Released && !at.isPlainCommit())
+	return at.t.steps != nil && (at.traced || at.cancelled() || c != model.Released && !at.isPlainCommit())
 }
 
 // step implements stepper.
 func (at *attempt) step() broker.Step {
 	m := &at.lead
 	s := broker.Step{
-		Kind: broker.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
-		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), broker.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
+		Kind: model.StepAttempt, At: at.end(), Queue: at.queue, MessageID: m.id, Number: m.number, Attempt: at.number,
+		Outcome: at.outcome(), Reason: at.errorType(), Text: clean(cut(at.description(), model.MaxAttemptText)), Plugin: at.plugin, Reader: at.reader,
 		Hops: m.hops, Resubmitted: m.resubmitted, MessageType: m.kind, Conversation: m.conversation, ErrorCode: m.errorCode, Waited: at.leadWait,
 		JobUID: m.jobUID,
 	}
@@ -133,10 +134,10 @@ func (at *attempt) step() broker.Step {
 			MessageID: other.id, Number: other.number, Resubmitted: other.resubmitted, Origin: origin, Sender: sender, Waited: other.wait,
 		})
 	}
-	if at.settled.Consequence == broker.Deferred {
+	if at.settled.Consequence == model.Deferred {
 		s.Outcome = outcomeDeferred
 	}
-	if at.settled.Consequence == broker.Committed {
+	if at.settled.Consequence == model.Committed {
 		at.addOwnOutcomes(&s)
 		for _, sent := range at.sends {
 			s.Sent = append(s.Sent, broker.SentStep{
@@ -161,10 +162,10 @@ func (at *attempt) addOwnOutcomes(s *broker.Step) {
 		switch {
 		case i < 0:
 			return outcome, reason, text
-		case at.apart[i].fate == broker.RolledBack:
-			return outcomeRetried, at.apart[i].reason, clean(cut(at.apart[i].description, broker.MaxAttemptText))
-		case at.apart[i].fate != broker.Deferred:
-			return outcomes[at.apart[i].fate], cmp.Or(at.apart[i].reason, broker.OutcomeDeadLettered), clean(cut(at.apart[i].description, broker.MaxAttemptText))
+		case at.apart[i].fate == model.RolledBack:
+			return outcomeRetried, at.apart[i].reason, clean(cut(at.apart[i].description, model.MaxAttemptText))
+		case at.apart[i].fate != model.Deferred:
+			return outcomes[at.apart[i].fate], cmp.Or(at.apart[i].reason, model.OutcomeDeadLettered), clean(cut(at.apart[i].description, model.MaxAttemptText))
 		}
 		return outcomeDeferred, "", ""
 	}
@@ -177,12 +178,12 @@ func (at *attempt) addOwnOutcomes(s *broker.Step) {
 
 // step implements stepper.
 func (p *Production) step() broker.Step {
-	s := broker.Step{Kind: broker.StepSend, At: p.end, Took: p.end.Sub(p.start), Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
+	s := broker.Step{Kind: model.StepSend, At: p.end, Took: p.end.Sub(p.start), Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
 	s.Conversation, s.Service = p.to.conversation, p.to.service()
 	s.TraceID, s.SpanID = namesOf(p.context())
 	s.Origin, s.Sender = namesOf(p.parent)
 	if p.err != nil {
-		s.Outcome, s.Text = "refused", clean(cut(p.err.Error(), broker.MaxAttemptText))
+		s.Outcome, s.Text = "refused", clean(cut(p.err.Error(), model.MaxAttemptText))
 	}
 	return s
 }
@@ -203,12 +204,12 @@ func (t *Telemetry) Failures() host.Failures {
 }
 
 // Failed implements host.Failures: it keeps the step of an attempt that nothing observed.
-func (t *Telemetry) Failed(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
+func (t *Telemetry) Failed(a *host.Attempt, s *model.Settlement, settled host.Settled) {
 	at := &attempt{t: t, queue: a.Queue, plugin: a.Plugin, digest: a.Digest, reader: a.Reader, number: a.Number, settled: settled, start: a.Start}
 	at.lead = leadOf(a.Unit.Messages)
 	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
 	at.noteMessages(a)
-	if s.Verdict == broker.VerdictCommit {
+	if s.Verdict == model.VerdictCommit {
 		at.setApart(a.Unit.Messages, s.Effects)
 		at.settleApart()
 	}
@@ -218,6 +219,6 @@ func (t *Telemetry) Failed(a *host.Attempt, s *broker.Settlement, settled host.S
 }
 
 // Recovered is Failed for a commit that ends a retry, or dead-letters, retries or defers a message. The host calls it if its Failures has it.
-func (t *Telemetry) Recovered(a *host.Attempt, s *broker.Settlement, settled host.Settled) {
+func (t *Telemetry) Recovered(a *host.Attempt, s *model.Settlement, settled host.Settled) {
 	t.Failed(a, s, settled)
 }

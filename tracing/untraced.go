@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // untraced follows an attempt that gets no span, as nearly all do at a low sampling ratio. It holds only what metrics need, and is upgraded to a
@@ -62,7 +63,7 @@ func (u *untraced) Traceparent() string {
 // Ran implements host.AttemptSpan.
 func (u *untraced) Ran(res *host.Result) {
 	switch s := &res.Settlement; {
-	case u.whole != nil || res.Workflow != nil || s.Verdict != broker.VerdictCommit || u.t.traces && len(s.Effects) > 0 || broker.FailsMessage(s) || broker.Defers(s) || countsOnCommit(res):
+	case u.whole != nil || res.Workflow != nil || s.Verdict != model.VerdictCommit || u.t.traces && len(s.Effects) > 0 || model.FailsMessage(s) || model.Defers(s) || countsOnCommit(res):
 		u.attempt().Ran(res)
 	case u.t.metrics != nil:
 		u.ended, u.fuel, u.targets = time.Now(), res.Fuel, appendTargets(u.targets, s.Effects)
@@ -76,10 +77,10 @@ func (u *untraced) Revise(res *host.Result) { u.attempt().Revise(res) }
 // Settled implements host.AttemptSpan.
 func (u *untraced) Settled(s host.Settled) {
 	switch m := u.t.metrics; {
-	case u.whole != nil || s.Consequence != broker.Committed:
+	case u.whole != nil || s.Consequence != model.Committed:
 		u.attempt().Settled(s)
 	case m != nil:
-		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[broker.Committed], trial: u.told.Trial}
+		key := attemptKey{queue: u.told.Queue, plugin: u.told.Plugin, outcome: outcomes[model.Committed], trial: u.told.Trial}
 		series := m.seriesOf(key)
 		series.add(u.fuel, u.told.Start, u.ended, &s, trace.SpanContext{})
 		series.deliveries.Add(int64(len(u.told.Unit.Messages)))

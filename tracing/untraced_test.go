@@ -7,13 +7,14 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // unasked makes an attempt at message id whose handler commits these effects, and never asks for its context.
-func unasked(b *bundle, id string, c broker.Consequence, effects ...broker.Effect) {
-	u := &broker.Unit{Messages: []broker.Message{message(id, 0, nil)}}
+func unasked(b *bundle, id string, c model.Consequence, effects ...model.Effect) {
+	u := &model.Unit{Messages: []broker.Message{message(id, 0, nil)}}
 	s := b.Attempt(&host.Attempt{Queue: "orders", Plugin: "stock", Number: 1, Unit: u, Start: epoch})
-	s.Ran(&host.Result{Fuel: 10, Settlement: broker.Settlement{Unit: u, Effects: effects}})
+	s.Ran(&host.Result{Fuel: 10, Settlement: model.Settlement{Unit: u, Effects: effects}})
 	s.Settled(host.Settled{Consequence: c, Start: epoch, End: epoch})
 }
 
@@ -26,10 +27,10 @@ func TestAnUnsampledAttemptIsCountedAndPassesItsContextOn(t *testing.T) {
 			return nil
 		}
 	})
-	sent := []broker.Effect{{Kind: broker.EffectSendTo, Queue: "next"}}
-	unasked(b, "m1", broker.Committed)
-	unasked(b, "m2", broker.Committed, sent...)
-	unasked(b, "m3", broker.Lost)
+	sent := []model.Effect{{Kind: model.EffectSendTo, Queue: "next"}}
+	unasked(b, "m1", model.Committed)
+	unasked(b, "m2", model.Committed, sent...)
+	unasked(b, "m3", model.Lost)
 	if parse(t, sent[0].Message.Properties[Traceparent]).IsSampled() {
 		t.Error("what it sends is sampled")
 	}
@@ -45,7 +46,7 @@ func TestExactlyTheTracesThatAreKeptHaveSpans(t *testing.T) {
 	b, want := setup(t, func(o *Options) { o.Ratio = 0.25 }), 0
 	for i := range 400 {
 		m := message(fmt.Sprint("m", i), 0, nil)
-		unasked(b, m.MessageID, broker.Committed)
+		unasked(b, m.MessageID, model.Committed)
 		if b.keeps(attemptIDs("shop", "orders", m.MessageID, m.SequenceNumber, 1).trace) {
 			want++
 		}

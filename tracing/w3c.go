@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Names of the message properties that carry the context, as W3C Trace Context and W3C Baggage spell them.
@@ -80,7 +81,7 @@ func (c *carried) malformed(sc trace.SpanContext) (all []string) {
 // properBaggage reports whether s can be passed on.
 func properBaggage(s string) bool {
 	_, err := baggage.Parse(s)
-	return err == nil && len(s) <= broker.MaxBaggage
+	return err == nil && len(s) <= model.MaxBaggage
 }
 
 // usableBaggage returns s without the members that are malformed or exceed a limit.
@@ -93,7 +94,7 @@ func usableBaggage(s string) string {
 	size := 0
 	for member := range strings.SplitSeq(s, ",") {
 		member = strings.TrimSpace(member)
-		fits := len(kept) < maxMembers && size+len(member) <= broker.MaxBaggage
+		fits := len(kept) < maxMembers && size+len(member) <= model.MaxBaggage
 		if member != "" && fits && properBaggage(member) {
 			kept, size = append(kept, member), size+len(member)+1
 		}
@@ -140,7 +141,7 @@ func inject(props map[string]string, sc trace.SpanContext, bag string) map[strin
 // stateOf formats the tracestate of sc. If it exceeds the size limit, the last entries, which are the oldest, are dropped.
 func stateOf(sc trace.SpanContext) string {
 	s := sc.TraceState().String()
-	for len(s) > broker.MaxTraceContext {
+	for len(s) > model.MaxTraceContext {
 		s = s[:max(0, strings.LastIndexByte(s, ','))]
 	}
 	return s

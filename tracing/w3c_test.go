@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // malformedContexts are what other programs write, by the property that is wrong.
@@ -35,8 +36,8 @@ var malformedContexts = []struct{ name, value string }{
 	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01,00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
 	{Traceparent, `{"traceId":"0af7651916cd43dd8448eb211c80319c"}`},
 	{Traceparent, "00-0af7651916cd43dd8448eb211c8031\xff\xfe-b7ad6b7169203331-01"},
-	{Traceparent, strings.Repeat("0", broker.MaxTraceContext)},
-	{Traceparent, strings.Repeat("-", broker.MaxTraceContext)},
+	{Traceparent, strings.Repeat("0", model.MaxTraceContext)},
+	{Traceparent, strings.Repeat("-", model.MaxTraceContext)},
 	{Traceparent, "\x00\x01\x02"},
 	{"Traceparent", "Root=1-5759e988-bd862e3fe1be46a994272793;Sampled=1"},
 	{Tracestate, "novalue"},
@@ -54,7 +55,7 @@ var malformedContexts = []struct{ name, value string }{
 	{Baggage, "a=é"},
 	{Baggage, "tenant=%zz"},
 	{Baggage, ",,,;;;==="},
-	{Baggage, strings.Repeat("a", broker.MaxBaggage)},
+	{Baggage, strings.Repeat("a", model.MaxBaggage)},
 }
 
 // TestAMalformedContextStopsNothing: the attempt has its span, which shows what came, and what the handler sends has a proper context.
@@ -67,9 +68,9 @@ func TestAMalformedContextStopsNothing(t *testing.T) {
 				delete(props, Traceparent)
 			}
 			props[c.name] = c.value
-			tp, effects := b.deliver([]broker.Message{message("m1", 0, props)}, host.Result{Settlement: broker.Settlement{
-				Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "next"}},
-			}}, broker.Committed)
+			tp, effects := b.deliver([]broker.Message{message("m1", 0, props)}, host.Result{Settlement: model.Settlement{
+				Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "next"}},
+			}}, model.Committed)
 			s := b.named("process orders")
 			if got := traceparent(s.SpanContext); got != tp || !parse(t, tp).IsValid() {
 				t.Errorf("the guest was told %q, the span is %q", tp, got)
@@ -87,7 +88,7 @@ func TestAMalformedContextStopsNothing(t *testing.T) {
 				t.Errorf("the span shows %.200q, want %.100q", shown, want)
 			}
 			sent := effects[0].Message
-			if err := broker.CheckOutgoing(&sent, broker.DefaultMaxMessageSize); err != nil {
+			if err := model.CheckOutgoing(&sent, broker.DefaultMaxMessageSize); err != nil {
 				t.Errorf("no queue takes what the handler sends: %v", err)
 			}
 			if !extract(sent.Properties).IsValid() || len(sent.Properties) != 1 {
@@ -125,10 +126,10 @@ func TestBaggageGoesOn(t *testing.T) {
 			if c.own != "" {
 				own = map[string]string{Baggage: c.own}
 			}
-			_, effects := b.deliver(in, host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{
-				{Kind: broker.EffectSendTo, Queue: "next", Message: broker.Outgoing{Properties: own}},
-				{Kind: broker.EffectSend, Conversation: "c"},
-			}}}, broker.Committed)
+			_, effects := b.deliver(in, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
+				{Kind: model.EffectSendTo, Queue: "next", Message: broker.Outgoing{Properties: own}},
+				{Kind: model.EffectSend, Conversation: "c"},
+			}}}, model.Committed)
 			if got := effects[0].Message.Properties[Baggage]; got != c.want {
 				t.Errorf("to a queue: got %q, want %q", got, c.want)
 			}
@@ -148,7 +149,7 @@ func TestATracestateThatNoQueueTakesIsCut(t *testing.T) {
 	m := broker.Outgoing{Properties: map[string]string{Traceparent: producer, "Tracestate": strings.Join(long, ",")}}
 	setup(t, nil).Produce("q", &m)
 	got := strings.Split(m.Properties[Tracestate], ",")
-	if len(m.Properties[Tracestate]) > broker.MaxTraceContext || len(got) < 10 || !slices.Equal(got, long[:len(got)]) {
+	if len(m.Properties[Tracestate]) > model.MaxTraceContext || len(got) < 10 || !slices.Equal(got, long[:len(got)]) {
 		t.Errorf("tracestate: got %d entries, want the first dozen", len(got))
 	}
 }
@@ -162,7 +163,7 @@ func TestAllAttemptsInOneTrace(t *testing.T) {
 				b := setup(t, func(o *Options) { o.OneTrace = true })
 				m := message("m1", n, props)
 				m.Resubmitted = 5
-				tp, _ := b.deliver([]broker.Message{m}, host.Result{}, broker.Committed)
+				tp, _ := b.deliver([]broker.Message{m}, host.Result{}, model.Committed)
 				s := b.named("process orders")
 				own = append(own, parse(t, tp))
 				if s.SpanContext.TraceID() != own[0].TraceID() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // stepKey says which series of parley.workflow.steps an attempt adds to.
@@ -29,9 +30,9 @@ func (at *attempt) commandName(kind, name string) string {
 func (m *metrics) countStep(at *attempt) {
 	report, key := at.result.Workflow, stepKey{queue: at.queue}
 	switch at.settled.Consequence {
-	case broker.Committed:
+	case model.Committed:
 		key.outcome = string(broker.JobCompleted)
-	case broker.RolledBack, broker.DeadLettered, broker.QueueTurned, broker.Refused:
+	case model.RolledBack, model.DeadLettered, model.QueueTurned, model.Refused:
 		key.outcome = string(broker.JobFailed)
 	}
 	if report.Step != "" && key.outcome != "" {

@@ -10,12 +10,13 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
 // Advancing implements client.Telemetry. A worker runs many steps in one attempt, so each gets a child span of the attempt's, from the host that stores
 // it.
-func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Round) (stored func()) {
+func (t *Telemetry) Advancing(path string, d model.Delivery, round *workflow.Round) (stored func()) {
 	if t.Observer() == nil {
 		return func() {}
 	}
@@ -25,7 +26,7 @@ func (t *Telemetry) Advancing(path string, d broker.Delivery, round *workflow.Ro
 	}
 	defer t.received.put(d.Token, at)
 	report, effects := round.Report, round.Checkpoint
-	commits := round.Settlement != nil && round.Settlement.Verdict == broker.VerdictCommit
+	commits := round.Settlement != nil && round.Settlement.Verdict == model.VerdictCommit
 	if commits {
 		effects = round.Settlement.Effects
 	}

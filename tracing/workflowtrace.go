@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -107,7 +108,7 @@ func (at *attempt) addWorkflow(s *span) {
 	for _, sender := range report.Signals {
 		s.link("signal", parseTraceparent(sender))
 	}
-	if at.settled.Consequence != broker.Committed {
+	if at.settled.Consequence != model.Committed {
 		return
 	}
 	parent := at.emitWaits(report.Waits)
@@ -115,7 +116,7 @@ func (at *attempt) addWorkflow(s *span) {
 		last := parent.below("workflow "+status, trace.SpanKindInternal, randomIDs().span, at.end(), at.end(),
 			attr.Destination.String(clean(at.queue)), attr.MessageID.String(clean(at.lead.id)), attr.State.String(status))
 		if at.workflowFailed() {
-			last.failAs(broker.ReasonWorkflowFailed, report.Error)
+			last.failAs(model.ReasonWorkflowFailed, report.Error)
 		}
 		last.export()
 	}

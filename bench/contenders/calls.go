@@ -10,6 +10,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // The workloads of the row call.
@@ -44,10 +45,10 @@ func openParleyCalls(guests *Guests) opener {
 		if err != nil {
 			return nil, err
 		}
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: []byte(measure.Body())}}}
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: []byte(measure.Body())}}}
 		return &callLoop{unload: plugin.Close, call: func(ctx context.Context) error {
 			result := plugin.Run(ctx, &host.Invocation{Queue: parleySource, Unit: unit, Attempt: 1, Now: time.Now})
-			if result.Settlement.Verdict != broker.VerdictCommit {
+			if result.Settlement.Verdict != model.VerdictCommit {
 				return fmt.Errorf("an attempt did not commit: %+v", result.Settlement)
 			}
 			return nil

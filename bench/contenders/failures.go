@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // The contenders of Failures. Failing gives the names of their workloads.
@@ -128,10 +129,10 @@ func (f *parleyFailing) Run(ctx context.Context) error {
 	if err := f.start(); err != nil {
 		return err
 	}
-	return measure.Until(ctx, drainPoll, func() error { return f.hasSettled(broker.Committed, f.want) })
+	return measure.Until(ctx, drainPoll, func() error { return f.hasSettled(model.Committed, f.want) })
 }
 
-func (f *parleyFailing) hasSettled(as broker.Consequence, want int) error {
+func (f *parleyFailing) hasSettled(as model.Consequence, want int) error {
 	if got := f.host.Monitors()[0].Settled[as]; got != int64(want) {
 		return fmt.Errorf("%d attempts ended with consequence %d, want %d", got, as, want)
 	}
@@ -140,7 +141,7 @@ func (f *parleyFailing) hasSettled(as broker.Consequence, want int) error {
 
 // Verify implements measure.Side.
 func (f *parleyFailing) Verify(ctx context.Context) error {
-	return errors.Join(f.halt(), f.hasSettled(broker.RolledBack, failuresAmong(f.want, f.percent)), f.holds(ctx, parleySource, 0, 0), f.audit(ctx))
+	return errors.Join(f.halt(), f.hasSettled(model.RolledBack, failuresAmong(f.want, f.percent)), f.holds(ctx, parleySource, 0, 0), f.audit(ctx))
 }
 
 type asynqFailing struct {

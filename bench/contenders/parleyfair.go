@@ -8,6 +8,7 @@ import (
 
 	"parley/bench/measure"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Names of the workloads of fair queues.
@@ -20,7 +21,7 @@ const (
 )
 
 // unreachedRate costs what any rate does, and holds nothing back.
-var unreachedRate = broker.RateLimit{Rate: broker.Rate{Count: broker.MaxRateCount, Per: time.Second}, Burst: broker.MaxRateCount}
+var unreachedRate = broker.RateLimit{Rate: broker.Rate{Count: model.MaxRateCount, Per: time.Second}, Burst: model.MaxRateCount}
 
 // fillTenants sends to so many tenants in turn, on a queue with these limits.
 func fillTenants(tenants int, fairness broker.Fairness, limit broker.RateLimit) fillFunc {

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 const (
@@ -127,11 +128,11 @@ func (p *parley) outcomes() (committed, dead int, err error) {
 	for _, monitor := range p.host.Monitors() {
 		for consequence, n := range monitor.Settled {
 			switch {
-			case consequence == broker.Committed:
+			case consequence == model.Committed:
 				committed += int(n)
-			case consequence == broker.DeadLettered:
+			case consequence == model.DeadLettered:
 				dead += int(n)
-			case consequence != broker.Released && n > 0:
+			case consequence != model.Released && n > 0:
 				return 0, 0, fmt.Errorf("%d attempts on queue %s ended with consequence %d: %s", n, monitor.Queue, consequence, monitor.LastError)
 			}
 		}

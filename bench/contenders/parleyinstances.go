@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // The workloads of the row instances.
@@ -86,9 +87,9 @@ func (w *warmInstances) memoryWith(ctx context.Context, instances int) (int64, e
 
 func (w *warmInstances) attempt(ctx context.Context, barrier sendBarrier) error {
 	defer barrier.arrive() // also if it fails before its send
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Type: triageType, Body: warmingWebhook}}}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Type: triageType, Body: warmingWebhook}}}
 	result := w.plugin.Run(ctx, &host.Invocation{Queue: parleySource, Unit: unit, Attempt: 1, Now: time.Now, Effects: barrier})
-	if result.Settlement.Verdict != broker.VerdictCommit {
+	if result.Settlement.Verdict != model.VerdictCommit {
 		return fmt.Errorf("an attempt did not commit: %+v", result.Settlement)
 	}
 	return nil
@@ -118,7 +119,7 @@ type sendBarrier struct {
 func (sendBarrier) NewHandle(string) (string, error) { return "", broker.ErrNotAvailable }
 
 // CheckEffect implements host.EffectChecker.
-func (b sendBarrier) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error {
+func (b sendBarrier) CheckEffect(context.Context, *model.Unit, *model.Effect) error {
 	b.arrive()
 	b.all.Wait()
 	return nil

@@ -10,6 +10,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // The workloads of the row sandbox.
@@ -46,9 +47,9 @@ func openDigestPlugin(guests *Guests, name string) opener {
 			return nil, err
 		}
 		return loopOverWebhooks(ctx, func(ctx context.Context, body []byte) error {
-			unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: body}}}
+			unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: body}}}
 			result := plugin.Run(ctx, &host.Invocation{Queue: parleySource, Unit: unit, Attempt: 1, Now: time.Now})
-			if result.Settlement.Verdict != broker.VerdictCommit {
+			if result.Settlement.Verdict != model.VerdictCommit {
 				return fmt.Errorf("an attempt did not commit: %s", result.Settlement.FailText)
 			}
 			return nil

@@ -14,6 +14,7 @@ import (
 	"parley/bench/measure"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Names of the workloads that measure latency while producers run.
@@ -170,7 +171,7 @@ func (o commitObserver) Attempt(a *host.Attempt) host.AttemptSpan {
 }
 
 // Died implements host.Observer.
-func (commitObserver) Died(*broker.DeadAttempt) {}
+func (commitObserver) Died(*model.DeadAttempt) {}
 
 // LeaseLost implements host.Observer.
 func (commitObserver) LeaseLost(string, string, int) {}
@@ -188,7 +189,7 @@ func (commitSpan) Ran(*host.Result) {}
 
 // Settled implements host.AttemptSpan.
 func (s commitSpan) Settled(settled host.Settled) {
-	if settled.Consequence == broker.Committed {
+	if settled.Consequence == model.Committed {
 		s.done(s.body)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // TestTheSameInC holds the plugin in C against the native handler, on the webhooks and on JSON that is hard to read by hand.
@@ -36,21 +37,21 @@ func TestTheSameInC(t *testing.T) {
 		hooks = append(hooks, received{event: "a\"\\\n\x1f\xffé\u2028", body: []byte(body)})
 	}
 	for _, hook := range hooks {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{{
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{{
 			Kind: broker.KindApp, Type: triageType, Body: hook.body, Properties: map[string]string{triageEvent: hook.event},
 		}}}
 		got := plugin.Run(t.Context(), &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now, Effects: agreeable{}}).Settlement
 		want, err := hook.triage()
 		switch {
 		case errors.Is(err, errNoRepository):
-			if got.Verdict != broker.VerdictDeadLetter || got.Reason != "NoRepository" {
+			if got.Verdict != model.VerdictDeadLetter || got.Reason != "NoRepository" {
 				t.Errorf("%.300s: %+v, want a dead letter", hook.body, got)
 			}
 		case err != nil:
-			if got.Verdict != broker.VerdictRollback || got.FailText == "" {
+			if got.Verdict != model.VerdictRollback || got.FailText == "" {
 				t.Errorf("%.300s: %+v, want a rollback: %v", hook.body, got, err)
 			}
-		case got.Verdict != broker.VerdictCommit || len(got.Effects) != 1:
+		case got.Verdict != model.VerdictCommit || len(got.Effects) != 1:
 			t.Errorf("%.300s: %+v, want one message", hook.body, got)
 		default:
 			if sent := got.Effects[0].Message; sent.Type != triageType || decoded(t, sent.Body) != decoded(t, want) {
@@ -85,5 +86,5 @@ func decoded(t *testing.T, body []byte) (all triaged) {
 // agreeable is a broker that takes every effect.
 type agreeable struct{}
 
-func (agreeable) NewHandle(string) (string, error)                                { return "", broker.ErrNotAvailable }
-func (agreeable) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
+func (agreeable) NewHandle(string) (string, error)                              { return "", broker.ErrNotAvailable }
+func (agreeable) CheckEffect(context.Context, *model.Unit, *model.Effect) error { return nil }

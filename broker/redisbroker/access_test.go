@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,14 +22,14 @@ func TestAccessTokensAndTheirActor(t *testing.T) {
 		cursor, err := b.EventCursor(t.Context())
 		must(t, err)
 		ctx := broker.WithActor(t.Context(), "token:on call")
-		made, err := b.CreateAccessToken(ctx, broker.AccessToken{Name: "ci", SHA256: "aa", Role: "send"}, time.Hour)
+		made, err := b.CreateAccessToken(ctx, model.AccessToken{Name: "ci", SHA256: "aa", Role: "send"}, time.Hour)
 		if err != nil || made.CreatedBy != "token:on call" || made.ExpiresAt.Sub(made.CreatedAt) != time.Hour {
 			t.Fatalf("got %+v, %v", made, err)
 		}
-		if _, err := b.CreateAccessToken(ctx, broker.AccessToken{Name: "ci", SHA256: "bb"}, 0); !errors.Is(err, broker.ErrTokenExists) {
+		if _, err := b.CreateAccessToken(ctx, model.AccessToken{Name: "ci", SHA256: "bb"}, 0); !errors.Is(err, broker.ErrTokenExists) {
 			t.Errorf("the same name again: %v", err)
 		}
-		set, err := b.AccessTokens(ctx, broker.AccessTokenSet{})
+		set, err := b.AccessTokens(ctx, model.AccessTokenSet{})
 		if err != nil || len(set.Tokens) != 1 || set.Tokens[0].SHA256 != "aa" {
 			t.Fatalf("got %+v, %v", set, err)
 		}
@@ -78,7 +79,7 @@ func TestWaitingReceivesShareTheirPolls(t *testing.T) {
 		var all sync.WaitGroup
 		for range receivers {
 			all.Go(func() {
-				if d, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: wait}); err != nil || len(d) > 0 {
+				if d, err := b.Receive(t.Context(), "q", model.ReceiveOptions{Wait: wait}); err != nil || len(d) > 0 {
 					t.Errorf("got %v, %v", d, err)
 				}
 			})
@@ -95,7 +96,7 @@ func TestWaitingReceivesShareTheirPolls(t *testing.T) {
 	var all sync.WaitGroup
 	for range receivers {
 		all.Go(func() {
-			if d, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: time.Minute}); err != nil || len(d) != 1 {
+			if d, err := b.Receive(t.Context(), "q", model.ReceiveOptions{Wait: time.Minute}); err != nil || len(d) != 1 {
 				t.Errorf("got %v, %v; want one message", d, err)
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const eventBridgeNoon = "0 12 * * ? *"
@@ -14,7 +15,7 @@ func TestAnAmbiguousSpecOfAHandlerOrOfGoDefinitionsIsRejected(t *testing.T) {
 	b, err := OpenEmbedded(t.Context(), Options{})
 	must(t, err)
 	defer func() { must(t, b.Close()) }()
-	ofTimer := b.CheckEffect(t.Context(), &broker.Unit{}, &broker.Effect{Kind: broker.EffectTimer, Cron: eventBridgeNoon})
+	ofTimer := b.CheckEffect(t.Context(), &model.Unit{}, &model.Effect{Kind: model.EffectTimer, Cron: eventBridgeNoon})
 	_, ofSchedule := b.Apply(t.Context(), broker.Definitions{
 		Queues:    []broker.QueueSettings{rigQueue("q")},
 		Schedules: []broker.Schedule{{Name: "s", Cron: eventBridgeNoon, ToQueue: "q"}},

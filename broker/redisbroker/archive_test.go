@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // keptConversation plays a dialog of which work, which retains, has received m0 and not m1, and has sent r0 and r1. It returns both
@@ -18,11 +19,11 @@ func keptConversation(t *testing.T, b *Broker) (near, far string) {
 		t.Fatal(err)
 	}
 	far = e.FarHandle
-	got, err := b.Receive(t.Context(), "work", broker.ReceiveOptions{Max: 1, Top: 1, Conversation: far})
+	got, err := b.Receive(t.Context(), "work", model.ReceiveOptions{Max: 1, Top: 1, Conversation: far})
 	if err != nil || len(got) != 1 {
 		t.Fatalf("received %v, %v", got, err)
 	}
-	if _, err := b.Settle(t.Context(), "work", got[0].Token, broker.Settlement{Unit: got[0].Unit}); err != nil {
+	if _, err := b.Settle(t.Context(), "work", got[0].Token, model.Settlement{Unit: got[0].Unit}); err != nil {
 		t.Fatal(err)
 	}
 	say(t, b, far, "r0", "r1")
@@ -101,7 +102,7 @@ func retain(t *testing.T, b *Broker, archive bool) {
 
 func endConversation(t *testing.T, b *Broker, handle string, code int) {
 	t.Helper()
-	e := broker.Ending{Code: code}
+	e := model.Ending{Code: code}
 	if code != 0 {
 		e.Text = "it broke"
 	}

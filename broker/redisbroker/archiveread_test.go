@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 )
 
@@ -23,7 +24,7 @@ func (x *rig) archiveOf(queue string, change func(*broker.QueueSettings)) {
 
 func asItIs(*broker.QueueSettings) {}
 
-func (x *rig) transcript(queue, handle string, pageSize int) (all []broker.RetainedMessage) {
+func (x *rig) transcript(queue, handle string, pageSize int) (all []model.RetainedMessage) {
 	x.t.Helper()
 	for cursor := ""; ; {
 		page, err := x.b.archive.Read(x.t.Context(), nil, queue, handle, cursor, pageSize)
@@ -53,7 +54,7 @@ func (x *rig) wantOutcomes(q dialogarchive.Query, want string) {
 	}
 }
 
-func (x *rig) endLater(handle string, e broker.Ending) {
+func (x *rig) endLater(handle string, e model.Ending) {
 	x.t.Helper()
 	x.clock.Add(1000)
 	x.ok(x.b.End(x.t.Context(), handle, e, 0))
@@ -71,13 +72,13 @@ func (x *rig) wantEmptyArchive(queue string) {
 func TestTheArchiveShowsWhatWasRetained(t *testing.T) {
 	onEach(t, func(t *testing.T, fx *fixture) {
 		x := &rig{fx, t}
-		x.archiveOf("work", func(q *broker.QueueSettings) { q.Compression, q.ArchiveRetention = broker.CompressionZstd, time.Hour })
+		x.archiveOf("work", func(q *broker.QueueSettings) { q.Compression, q.ArchiveRetention = model.CompressionZstd, time.Hour })
 		near, far := keptConversation(t, x.b)
 		_, err := x.b.SendOn(t.Context(), near, broker.Outgoing{Body: bytes.Repeat([]byte("compressed "), 1000)})
 		x.ok(err)
 		x.advance(time.Second)
 		say(t, x.b, far, "sent before the last two are received")
-		x.settle("work", x.receive("work", broker.ReceiveOptions{Max: 2, Top: 2}), broker.Settlement{})
+		x.settle("work", x.receive("work", model.ReceiveOptions{Max: 2, Top: 2}), model.Settlement{})
 		want, err := x.b.Retained(t.Context(), far)
 		x.ok(err)
 		endConversation(t, x.b, far, 0)
@@ -101,12 +102,12 @@ func TestTheArchiveSaysHowEachSideEnded(t *testing.T) {
 	x.archiveOf("from", asItIs)
 	x.archiveOf("to", asItIs)
 	start := time.UnixMilli(x.clock.Load())
-	for _, ending := range []broker.Ending{{}, {Code: 7, Text: "\x1b[31munread\x00"}, {Code: 8, Text: "read"}, {Cleanup: true}} {
+	for _, ending := range []model.Ending{{}, {Code: 7, Text: "\x1b[31munread\x00"}, {Code: 8, Text: "read"}, {Cleanup: true}} {
 		e := x.dialog(1)
 		if x.endLater(e.Handle, ending); ending.Text == "read" {
 			x.drain("to", 1, 10, alwaysCommit)
 		}
-		x.endLater(e.FarHandle, broker.Ending{})
+		x.endLater(e.FarHandle, model.Ending{})
 	}
 	x.wantOutcomes(dialogarchive.Query{Queue: "from"}, "cleaned_up 0, ended_with_error 8, ended_with_error 7, ended 0")
 	x.wantOutcomes(dialogarchive.Query{Queue: "to", Service: "to"}, "ended 0, received_error 8, received_error 7, ended_by_far_side 0")
@@ -118,8 +119,8 @@ func TestTheIndexFollowsAnArchiveThatIsTrimmedByHand(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	x.archiveOf("from", asItIs)
-	x.endLater(x.dialog(2).Handle, broker.Ending{})
-	x.endLater(x.dialog(2).Handle, broker.Ending{Cleanup: true})
+	x.endLater(x.dialog(2).Handle, model.Ending{})
+	x.endLater(x.dialog(2).Handle, model.Ending{Cleanup: true})
 	for i, want := range []string{"cleaned_up 0, ended 0", "cleaned_up 0", ""} {
 		x.ok(x.server().XTrimMaxLen(t.Context(), x.b.conn.Keys().Prefix("from")+"archive", int64(4-2*i)).Err())
 		x.ok(x.b.archive.Run(t.Context()))
@@ -176,8 +177,8 @@ func TestAnArchiveStaysUntilItsCopyHasLastedAHorizon(t *testing.T) {
 			t.Fatalf("Redis has %d rows, want %d; blocked: %v", rows, inRedis, blocked)
 		}
 	}
-	x.endLater(x.dialog(700).Handle, broker.Ending{}) // more than a page
-	x.endLater(x.dialog(1).Handle, broker.Ending{})
+	x.endLater(x.dialog(700).Handle, model.Ending{}) // more than a page
+	x.endLater(x.dialog(1).Handle, model.Ending{})
 	moveAfter(0, 701, 701)
 	clear(store.keys)
 	moveAfter(59*time.Minute, 0, 701)
@@ -185,9 +186,9 @@ func TestAnArchiveStaysUntilItsCopyHasLastedAHorizon(t *testing.T) {
 
 	x.clock.Add(time.Minute.Milliseconds())
 	inOneMillisecond := slices.Sorted(slices.Values([]string{x.dialog(1).Handle, x.dialog(1).Handle}))
-	x.ok(x.b.End(t.Context(), inOneMillisecond[1], broker.Ending{}, 0))
+	x.ok(x.b.End(t.Context(), inOneMillisecond[1], model.Ending{}, 0))
 	moveAfter(0, 702, 702)
-	x.ok(x.b.End(t.Context(), inOneMillisecond[0], broker.Ending{}, 0)) // behind the cursor
+	x.ok(x.b.End(t.Context(), inOneMillisecond[0], model.Ending{}, 0)) // behind the cursor
 	moveAfter(time.Hour, 702, 2)
 	moveAfter(0, 703, 2)
 	moveAfter(time.Hour, 703, 0)
@@ -198,7 +199,7 @@ func TestAnArchiveThatNoHostMovesIsReportedAndKept(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	x.archiveOf("from", func(q *broker.QueueSettings) { q.ArchiveDatabase, q.ArchiveRetention = "shop", time.Hour })
-	x.endLater(x.dialog(2).Handle, broker.Ending{})
+	x.endLater(x.dialog(2).Handle, model.Ending{})
 	wantBlocked := func(after time.Duration, want bool) {
 		t.Helper()
 		x.clock.Add(after.Milliseconds())
@@ -221,7 +222,7 @@ func readAndRemoveArchive(database string) func(x *rig, n int) func() {
 	return func(x *rig, n int) func() {
 		x.archiveOf("from", func(q *broker.QueueSettings) { q.ArchiveDatabase, q.ArchiveRetention = database, time.Second })
 		for range n / 10 {
-			x.ok(x.b.End(x.t.Context(), x.dialog(1).Handle, broker.Ending{}, 0))
+			x.ok(x.b.End(x.t.Context(), x.dialog(1).Handle, model.Ending{}, 0))
 		}
 		e := x.dialog(n)
 		for range large {
@@ -229,9 +230,9 @@ func readAndRemoveArchive(database string) func(x *rig, n int) func() {
 			x.ok(err)
 		}
 		return func() {
-			x.endLater(e.Handle, broker.Ending{})
+			x.endLater(e.Handle, model.Ending{})
 			got := x.transcript("from", e.Handle, 1000)
-			if len(got) != n+large || !slices.IsSortedFunc(got, func(a, b broker.RetainedMessage) int { return int(a.MessageSeq - b.MessageSeq) }) {
+			if len(got) != n+large || !slices.IsSortedFunc(got, func(a, b model.RetainedMessage) int { return int(a.MessageSeq - b.MessageSeq) }) {
 				x.t.Errorf("read %d messages, want %d in order", len(got), n+large)
 			}
 			if x.clock.Add(1000); database != "" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,10 +22,10 @@ func TestTheLargestBatchAndCommitFitAnArgumentLimit(t *testing.T) {
 	b := realTime(t, p.URL()).b
 	defineQueues(t, b, 0, "q", "out")
 
-	batch, effects := make([]broker.Outgoing, largest), make([]broker.Effect, largest)
+	batch, effects := make([]broker.Outgoing, largest), make([]model.Effect, largest)
 	for i := range batch {
 		batch[i].Body = bytes.Repeat(fmt.Appendf(nil, "%d:\x00\xff", i), i%3)
-		effects[i] = broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: batch[i]}
+		effects[i] = model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: batch[i]}
 	}
 	for _, repeat := range []bool{false, true} {
 		sent, err := b.SendWith(t.Context(), "out", broker.SendOptions{IdempotencyKey: "k"}, batch...)
@@ -39,11 +40,11 @@ func TestTheLargestBatchAndCommitFitAnArgumentLimit(t *testing.T) {
 	_, err := b.Send(t.Context(), "q", batch[:commits-1]...)
 	must(t, err)
 	for i := range commits {
-		var request broker.TurnRequest
+		var request model.TurnRequest
 		if i < commits-1 {
 			request = oneSlot()
 		}
-		request.Settle = []broker.Settlement{{Unit: unit, Effects: effects}}
+		request.Settle = []model.Settlement{{Unit: unit, Effects: effects}}
 		reply, err := r.Turn(t.Context(), request)
 		if must(t, err); len(reply.Units) > 0 {
 			unit = reply.Units[0]

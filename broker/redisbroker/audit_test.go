@@ -15,6 +15,7 @@ import (
 	"parley/broker/internal/invariant"
 	"parley/broker/redisbroker/internal/audit"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -37,7 +38,7 @@ func onBothServers(t *testing.T, f func(t *testing.T, b *Broker)) {
 
 // auditQueue makes queue q with four messages of session x (one in a reader's hands, three behind it), two plain ones, one
 // scheduled, and a dead letter.
-func auditQueue(t *testing.T, b *Broker) broker.Reader {
+func auditQueue(t *testing.T, b *Broker) model.Reader {
 	t.Helper()
 	ctx := t.Context()
 	if _, err := b.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("q", false)}}, false); err != nil {
@@ -52,18 +53,18 @@ func auditQueue(t *testing.T, b *Broker) broker.Reader {
 	for i := range 4 {
 		send(broker.Outgoing{SessionID: "x", Body: fmt.Appendf(nil, "x%d", i)})
 	}
-	r, err := b.OpenReader(ctx, "q", broker.ReaderOptions{Slots: 2, Limit: 100})
+	r, err := b.OpenReader(ctx, "q", model.ReaderOptions{Slots: 2, Limit: 100})
 	if err != nil {
 		t.Fatal(err)
 	}
-	rep, err := r.Turn(ctx, broker.TurnRequest{Free: []int{0, 1}, Empty: 2, Top: 1})
+	rep, err := r.Turn(ctx, model.TurnRequest{Free: []int{0, 1}, Empty: 2, Top: 1})
 	if err != nil || len(rep.Units) != 2 {
 		t.Fatalf("%d units, %v", len(rep.Units), err)
 	}
-	i := slices.IndexFunc(rep.Units, func(u *broker.Unit) bool { return u.Group == "" })
-	settle := []broker.Settlement{{Unit: rep.Units[i], Verdict: broker.VerdictDeadLetter, Reason: "Mine"}}
+	i := slices.IndexFunc(rep.Units, func(u *model.Unit) bool { return u.Group == "" })
+	settle := []model.Settlement{{Unit: rep.Units[i], Verdict: model.VerdictDeadLetter, Reason: "Mine"}}
 	for again := true; again; settle = nil { // the free slot files what waits behind x0
-		rep, err = r.Turn(ctx, broker.TurnRequest{Settle: settle, Free: []int{0}, Empty: 1, Top: 1})
+		rep, err = r.Turn(ctx, model.TurnRequest{Settle: settle, Free: []int{0}, Empty: 1, Top: 1})
 		if err != nil || len(rep.Units) != 0 {
 			t.Fatalf("%d units, %v", len(rep.Units), err)
 		}
@@ -81,12 +82,12 @@ func receiveAll(t *testing.T, b *Broker) []string {
 	if err := b.promoter.Promote(t.Context(), b.conn.Keys().Prefix("q")); err != nil {
 		t.Fatal(err)
 	}
-	r, err := b.OpenReader(t.Context(), "q", broker.ReaderOptions{Slots: 1, Limit: 100})
+	r, err := b.OpenReader(t.Context(), "q", model.ReaderOptions{Slots: 1, Limit: 100})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out []string
-	req := broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1}
+	req := model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1}
 	for range 30 {
 		rep, err := r.Turn(t.Context(), req)
 		if err != nil {
@@ -95,7 +96,7 @@ func receiveAll(t *testing.T, b *Broker) []string {
 		req.Settle = nil
 		for _, u := range rep.Units {
 			out = append(out, string(u.Messages[0].Body))
-			req.Settle = append(req.Settle, broker.Settlement{Unit: u, Verdict: broker.VerdictCommit})
+			req.Settle = append(req.Settle, model.Settlement{Unit: u, Verdict: model.VerdictCommit})
 		}
 	}
 	if err := r.Close(t.Context()); err != nil {

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/backup"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // ExportSummary describes an exported namespace.
@@ -33,8 +34,8 @@ type ImportOptions struct {
 func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage string, keys, bytes int64)) (ExportSummary, error) {
 	summary, err := backup.Export(ctx, b.conn, out, progress, func() error {
 		references, err := b.deployments.References(ctx)
-		if losses := broker.DescribeLostModules(references); losses != "" {
-			return broker.ErrUnknownModule.With("%s, which the export would lack: %s", losses, broker.LostModuleRemedy)
+		if losses := model.DescribeLostModules(references); losses != "" {
+			return broker.ErrUnknownModule.With("%s, which the export would lack: %s", losses, model.LostModuleRemedy)
 		}
 		return err
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -156,7 +157,7 @@ func TestAnExportNeedsAQuietNamespace(t *testing.T) {
 	x.do("set", backupQueue+"expiring", "v", "ex", 3600)
 	x.ok(x.source.Export(t.Context(), &file, beforeVerifying(func() { x.do("pexpire", backupQueue+"expiring", 0) })))
 
-	x.ok(nil, x.source.PublishHost(t.Context(), broker.HostReport{Name: "web1", Monitors: []broker.MonitorReport{{Queue: "q"}}}, time.Hour))
+	x.ok(nil, x.source.PublishHost(t.Context(), model.HostReport{Name: "web1", Monitors: []model.MonitorReport{{Queue: "q"}}}, time.Hour))
 	_, err = x.source.Export(t.Context(), &file, nil)
 	x.want(err, broker.ErrQueueInUse, "web1")
 }
@@ -199,7 +200,7 @@ func TestAnImportReplacesAStoppedHostsBookkeeping(t *testing.T) {
 	x := newBackupRig(t)
 	const own = "{" + backupNamespace + "}:"
 	file := x.export()
-	x.ok(nil, x.open(x.target).PublishHost(t.Context(), broker.HostReport{Name: "web1", Monitors: []broker.MonitorReport{{Queue: "q"}}}, time.Hour))
+	x.ok(nil, x.open(x.target).PublishHost(t.Context(), model.HostReport{Name: "web1", Monitors: []model.MonitorReport{{Queue: "q"}}}, time.Hour))
 	x.want(x.load(file, ImportOptions{}), broker.ErrQueueInUse, "web1")
 	x.to.Del(t.Context(), own+"host:web1")
 	for _, name := range []string{"history:counters", "history:claim:1", "logins", "tokens"} {

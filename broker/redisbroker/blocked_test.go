@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // eventsAbout counts the events of a type that name a task of a queue.
@@ -78,7 +79,7 @@ func TestAFailedTaskIsReportedUntilAnyHostSucceeds(t *testing.T) {
 	x.configure("q", func(q *broker.QueueSettings) { q.ForwardDeadTo = "out" })
 	x.ok(x.b.SetStatus(t.Context(), "out", broker.QueueDisabled))
 	x.send("q", 1, broker.Outgoing{})
-	x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+	x.settle("q", x.receive("q", model.ReceiveOptions{}), model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 	x.after(time.Second)
 	x.wantBlocked("q", "forward dead letters", "disabled")
 	x.b = x.open(t)

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -78,7 +79,7 @@ func (c *clocked) run() time.Time {
 	var at time.Time
 	redistest.Eventually(c.t, "a run of the schedule", func() bool {
 		c.keep()
-		d, err := c.b.Receive(c.t.Context(), "work", broker.ReceiveOptions{Max: 1, Top: 1})
+		d, err := c.b.Receive(c.t.Context(), "work", model.ReceiveOptions{Max: 1, Top: 1})
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -87,7 +88,7 @@ func (c *clocked) run() time.Time {
 			if ms, ok := strings.CutPrefix(m.MessageID, "tick@"); ok {
 				at = record.Time(ms)
 			}
-			if _, err := c.b.Settle(c.t.Context(), "work", x.Token, broker.Settlement{Unit: x.Unit}); err != nil {
+			if _, err := c.b.Settle(c.t.Context(), "work", x.Token, model.Settlement{Unit: x.Unit}); err != nil {
 				c.t.Fatal(err)
 			}
 		}

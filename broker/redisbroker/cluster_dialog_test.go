@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -135,19 +136,19 @@ func TestClusterRepeatsNoCallByItself(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r, err := b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 10})
+	r, err := b.OpenReader(t.Context(), "work", model.ReaderOptions{Slots: 1, Limit: 10})
 	if err != nil {
 		t.Fatal(err)
 	}
-	rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+	rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	if err != nil || len(rep.Units) != 1 {
 		t.Fatalf("turn: %+v, %v", rep, err)
 	}
 	cut.mu.Lock()
 	cut.word = b.conn.DigestOf("plain")
 	cut.mu.Unlock()
-	rep, err = r.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: rep.Units[0], Verdict: broker.VerdictCommit}}, Top: 1})
-	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != broker.Committed {
+	rep, err = r.Turn(t.Context(), model.TurnRequest{Settle: []model.Settlement{{Unit: rep.Units[0], Verdict: model.VerdictCommit}}, Top: 1})
+	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != model.Committed {
 		t.Fatalf("turn over a broken connection: %+v, %v", rep, err)
 	}
 	if cut.cut != 1 {

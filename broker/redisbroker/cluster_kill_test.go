@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -54,7 +55,7 @@ func (j transmitterJob) run(ctx context.Context) error {
 		}
 		return NoFault
 	}})
-	_, err = b.transmitAll(ctx, b.conn.Keys().Prefix("home"), &broker.MaintenanceReport{})
+	_, err = b.transmitAll(ctx, b.conn.Keys().Prefix("home"), &model.MaintenanceReport{})
 	return err
 }
 
@@ -147,15 +148,15 @@ func sendPlain(t *testing.T, b *Broker, ids ...string) {
 	if _, err := b.Send(t.Context(), "home", broker.Outgoing{}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := b.Receive(t.Context(), "home", broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := b.Receive(t.Context(), "home", model.ReceiveOptions{Max: 1, Top: 1})
 	if err != nil || len(got) != 1 {
 		t.Fatalf("received %v, %v", got, err)
 	}
-	st := broker.Settlement{Unit: got[0].Unit}
+	st := model.Settlement{Unit: got[0].Unit}
 	for _, id := range ids {
-		st.Effects = append(st.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: id, Body: []byte(id)}})
+		st.Effects = append(st.Effects, model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: id, Body: []byte(id)}})
 	}
-	if r, err := b.Settle(t.Context(), "home", got[0].Token, st); err != nil || r.Consequence != broker.Committed {
+	if r, err := b.Settle(t.Context(), "home", got[0].Token, st); err != nil || r.Consequence != model.Committed {
 		t.Fatalf("settled %+v, %v", r, err)
 	}
 }

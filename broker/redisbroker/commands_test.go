@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -20,8 +21,8 @@ type repaired struct {
 		Conversation string `json:"conversation_handle"`
 		Epoch        int64  `json:"epoch"`
 	}
-	unit   *broker.Unit // that received the event
-	reader broker.Reader
+	unit   *model.Unit // that received the event
+	reader model.Reader
 }
 
 func poisoned(t *testing.T, b *redisbroker.Broker) *repaired {
@@ -49,7 +50,7 @@ func poisoned(t *testing.T, b *redisbroker.Broker) *repaired {
 	units := take(t, r, 1, 1).Units
 	for range 5 {
 		p.far = units[0].Messages[0].Conversation
-		units = take(t, r, 1, 1, broker.Settlement{Unit: units[0], Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Pause: -1}).Units
+		units = take(t, r, 1, 1, model.Settlement{Unit: units[0], Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, Pause: -1}).Units
 	}
 	p.reader = open(t, b, "repairs", 1)
 	p.unit = take(t, p.reader, 1, 1).Units[0]
@@ -60,15 +61,15 @@ func poisoned(t *testing.T, b *redisbroker.Broker) *repaired {
 }
 
 // commands checks effects as a host does, commits them with the event, and does the housekeeping after that.
-func (p *repaired) commands(t *testing.T, effects ...broker.Effect) {
+func (p *repaired) commands(t *testing.T, effects ...model.Effect) {
 	t.Helper()
 	for i := range effects {
 		if err := p.b.CheckEffect(context.Background(), p.unit, &effects[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	rep := take(t, p.reader, 0, 1, broker.Settlement{Unit: p.unit, Effects: effects})
-	if rep.Results[0].Consequence != broker.Committed {
+	rep := take(t, p.reader, 0, 1, model.Settlement{Unit: p.unit, Effects: effects})
+	if rep.Results[0].Consequence != model.Committed {
 		t.Fatalf("the commands led to %+v", rep.Results[0])
 	}
 	p.keep(t)
@@ -90,12 +91,12 @@ func (p *repaired) status(t *testing.T) broker.QueueStatus {
 	return q.Status
 }
 
-func (p *repaired) end() broker.Effect {
-	return broker.Effect{Kind: broker.EffectCommandEnd, Queue: "stock", Conversation: p.far, Code: 127, Text: "Unable to process message."}
+func (p *repaired) end() model.Effect {
+	return model.Effect{Kind: model.EffectCommandEnd, Queue: "stock", Conversation: p.far, Code: 127, Text: "Unable to process message."}
 }
 
-func (p *repaired) enable() broker.Effect {
-	return broker.Effect{Kind: broker.EffectCommandEnable, Queue: "stock", Epoch: p.event.Epoch}
+func (p *repaired) enable() model.Effect {
+	return model.Effect{Kind: model.EffectCommandEnable, Queue: "stock", Epoch: p.event.Epoch}
 }
 
 // TestCommandsRepairAQueue: END, then ON; the message is gone before a reader can meet it, and the far side has error 127.
@@ -124,7 +125,7 @@ func TestCommandsYieldToTheOperator(t *testing.T) {
 		do   func(p *repaired) error
 		want broker.QueueStatus
 	}{
-		"ended it":       {func(p *repaired) error { return p.b.End(ctx, p.far, broker.Ending{Code: 1, Text: "x"}, 0) }, broker.QueueActive},
+		"ended it":       {func(p *repaired) error { return p.b.End(ctx, p.far, model.Ending{Code: 1, Text: "x"}, 0) }, broker.QueueActive},
 		"disabled it":    {func(p *repaired) error { return p.b.SetStatus(ctx, "stock", broker.QueueDisabled) }, broker.QueueDisabled},
 		"on and off":     {func(p *repaired) error { return onAndOff(p) }, broker.QueueOff},
 		"turned it on":   {func(p *repaired) error { return p.b.SetStatus(ctx, "stock", broker.QueueActive) }, broker.QueueActive},
@@ -162,16 +163,16 @@ func TestCommandsAreChecked(t *testing.T) {
 	each(t, func(t *testing.T, op func(redisbroker.Options) *redisbroker.Broker) {
 		p := poisoned(t, op(redisbroker.Options{}))
 		for name, c := range map[string]struct {
-			change func(*broker.Effect)
+			change func(*model.Effect)
 			want   *broker.Error
 		}{
-			"an unknown queue":        {func(e *broker.Effect) { e.Queue = "none" }, broker.ErrUnknownEntity},
-			"another queue's":         {func(e *broker.Effect) { e.Queue = "web" }, broker.ErrForeignConversation},
-			"no handle":               {func(e *broker.Effect) { e.Conversation = "c|1" }, broker.ErrUnknownConversation},
-			"code 0 with a text":      {func(e *broker.Effect) { e.Code = -1 }, broker.ErrErrorCode},
-			"a timer that is none":    {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectTimer, Cron: "x"} }, broker.ErrTimerValue},
-			"a group that is none":    {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectMove, Group: "a\nb"} }, broker.ErrName},
-			"an unknown queue to run": {func(e *broker.Effect) { *e = broker.Effect{Kind: broker.EffectCommandEnable, Queue: "none"} }, broker.ErrUnknownEntity},
+			"an unknown queue":        {func(e *model.Effect) { e.Queue = "none" }, broker.ErrUnknownEntity},
+			"another queue's":         {func(e *model.Effect) { e.Queue = "web" }, broker.ErrForeignConversation},
+			"no handle":               {func(e *model.Effect) { e.Conversation = "c|1" }, broker.ErrUnknownConversation},
+			"code 0 with a text":      {func(e *model.Effect) { e.Code = -1 }, broker.ErrErrorCode},
+			"a timer that is none":    {func(e *model.Effect) { *e = model.Effect{Kind: model.EffectTimer, Cron: "x"} }, broker.ErrTimerValue},
+			"a group that is none":    {func(e *model.Effect) { *e = model.Effect{Kind: model.EffectMove, Group: "a\nb"} }, broker.ErrName},
+			"an unknown queue to run": {func(e *model.Effect) { *e = model.Effect{Kind: model.EffectCommandEnable, Queue: "none"} }, broker.ErrUnknownEntity},
 		} {
 			e := p.end()
 			c.change(&e)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/plugins/examples"
@@ -19,7 +20,7 @@ import (
 // compressible is valid JSON of about 100 KB, more than a message may have of properties.
 var compressible = fmt.Appendf(nil, `{"text": %q}`, strings.Repeat("the same words again ", 5000))
 
-func withZstd(q *broker.QueueSettings) { q.Compression = broker.CompressionZstd }
+func withZstd(q *broker.QueueSettings) { q.Compression = model.CompressionZstd }
 
 // wantStored checks whether each entry of the queue's usual lane is compressed, and that peek hides it.
 func (x *rig) wantStored(path string, compressed ...bool) {
@@ -54,11 +55,11 @@ func (x *rig) wantOriginal(m *broker.Message) {
 func (x *rig) consumeOriginals(path string, want int) {
 	x.t.Helper()
 	x.audit()
-	got := x.drain(path, 4, 2, func(u *broker.Unit) broker.Settlement {
+	got := x.drain(path, 4, 2, func(u *model.Unit) model.Settlement {
 		for i := range u.Messages {
 			x.wantOriginal(&u.Messages[i])
 		}
-		return broker.Settlement{}
+		return model.Settlement{}
 	})
 	if len(got) != want {
 		x.t.Fatalf("%s delivered %d messages, want %d", path, len(got), want)
@@ -72,7 +73,7 @@ func TestCompressionCanBeSwitched(t *testing.T) {
 	x.configure("q", withZstd)
 	x.send("q", 1, m)
 	x.send("q", 1, m)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "q", Message: m}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectSendTo, Queue: "q", Message: m}})
 	x.configure("q", func(*broker.QueueSettings) {})
 	x.send("q", 1, m)
 	x.wantStored("q", false, true, true, true, false)
@@ -109,11 +110,11 @@ func TestCompressedDeadLetters(t *testing.T) {
 	x.configure("q", withZstd)
 	x.configure("out", withZstd)
 	x.send("q", 3, broker.Outgoing{Body: compressible})
-	three := broker.ReceiveOptions{Max: 3}
-	x.settle("q", x.receive("q", three), broker.Settlement{Verdict: broker.VerdictRollback, Properties: map[string]string{"tried": "yes"}})
-	x.settle("q", x.receive("q", three), broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Mine"})
+	three := model.ReceiveOptions{Max: 3}
+	x.settle("q", x.receive("q", three), model.Settlement{Verdict: model.VerdictRollback, Properties: map[string]string{"tried": "yes"}})
+	x.settle("q", x.receive("q", three), model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Mine"})
 	x.wantStored(dlq, true, true, true)
-	x.ok(x.b.WalkDead(t.Context(), dlq, broker.DeadLetterWalk{}, func(m *broker.Message) bool {
+	x.ok(x.b.WalkDead(t.Context(), dlq, model.DeadLetterWalk{}, func(m *broker.Message) bool {
 		if m.Omitted != len(compressible) {
 			t.Errorf("a walk without bodies reports %d bytes", m.Omitted)
 		}
@@ -148,7 +149,7 @@ func TestCompressedTopic(t *testing.T) {
 	x.send("t", 2, m)
 	x.send("t", 1, broker.Outgoing{Body: compressible, Delay: time.Second})
 	x.send("q", 1, m)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "t", Message: m}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectSendTo, Queue: "t", Message: m}})
 	x.after(time.Minute)
 	x.after(time.Minute)
 	for _, s := range subscriptions {
@@ -216,13 +217,13 @@ func (x *rig) wantCorruptDeadLetter(queue string, raw []byte) {
 	x.t.Helper()
 	x.wantCounts(queue, broker.Counts{DeadLetter: 1})
 	dlq := broker.FormatDeadLetterPath(queue)
-	got := x.receive(dlq, broker.ReceiveOptions{})
+	got := x.receive(dlq, model.ReceiveOptions{})
 	m := got[0].Unit.Messages[0]
-	if m.MessageID != "bad" || m.Dead.Reason != broker.ReasonCorruptBody || !strings.Contains(m.Dead.Description, "cannot be decompressed") ||
-		!bytes.Equal(m.Body, raw) || m.Properties[broker.PropertyCorruptBody] == "" {
+	if m.MessageID != "bad" || m.Dead.Reason != model.ReasonCorruptBody || !strings.Contains(m.Dead.Description, "cannot be decompressed") ||
+		!bytes.Equal(m.Body, raw) || m.Properties[model.PropertyCorruptBody] == "" {
 		x.t.Errorf("the dead letter %q has %d bytes (want %d), %v and %+v", m.MessageID, len(m.Body), len(raw), m.Properties, m.Dead)
 	}
-	x.settle(dlq, got, broker.Settlement{Verdict: broker.VerdictRelease})
+	x.settle(dlq, got, model.Settlement{Verdict: model.VerdictRelease})
 	x.wantOrder(dlq, "bad")
 	x.audit()
 }
@@ -245,9 +246,9 @@ func TestCorruptBodyIsDeadLettered(t *testing.T) {
 
 	raw := x.sendCorrupt("q", "")
 	x.send("q", 1, broker.Outgoing{Body: compressible})
-	got := x.receive("q", broker.ReceiveOptions{})
+	got := x.receive("q", model.ReceiveOptions{})
 	x.wantOriginal(&got[0].Unit.Messages[0])
-	x.settle("q", got, broker.Settlement{})
+	x.settle("q", got, model.Settlement{})
 	x.wantCorruptDeadLetter("q", raw)
 
 	subscriptions := x.compressedTopic()
@@ -295,7 +296,7 @@ func wantBoundedReads(t *testing.T, fairnessKey string) {
 		}
 		req.Settle = nil
 		for _, u := range rep.Units {
-			req.Settle = append(req.Settle, broker.Settlement{Unit: u})
+			req.Settle = append(req.Settle, model.Settlement{Unit: u})
 		}
 	}
 }

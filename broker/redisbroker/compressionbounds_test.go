@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // allocatedBy returns the bytes that the whole process allocates during f, so its callers must not be parallel tests.
@@ -51,7 +52,7 @@ func TestAnActionCountsTheOriginalSize(t *testing.T) {
 	x.send("t", 1, broker.Outgoing{Body: compressible})
 	x.send("t", 1, broker.Outgoing{Body: compressible, Delay: time.Second}) // waits at the topic, compressed
 	x.after(time.Second)
-	got := x.receive(broker.FormatDeadLetterPath(sub.Name), broker.ReceiveOptions{Max: 2})
+	got := x.receive(broker.FormatDeadLetterPath(sub.Name), model.ReceiveOptions{Max: 2})
 	direct, waited := &got[0].Unit.Messages[0], &got[1].Unit.Messages[0]
 	if x.wantOriginal(waited); waited.Dead.Reason != "HeaderSizeExceeded" || waited.Dead.Description != direct.Dead.Description {
 		t.Errorf("got %+v, want %+v", waited.Dead, direct.Dead)
@@ -87,12 +88,12 @@ func TestPagesOfCompressedBodiesAreBounded(t *testing.T) {
 	wantLazyPeek("q")
 
 	for left := count; left > 0; {
-		got, err := x.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: count})
+		got, err := x.b.Receive(t.Context(), "q", model.ReceiveOptions{Max: count})
 		x.ok(err)
 		if n := len(got) * size; n == 0 || n > record.MaxExpandedBytes+2*size {
 			t.Fatalf("one receive returned %d bytes", n)
 		}
-		x.settle("q", got, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Mine"})
+		x.settle("q", got, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Mine"})
 		left -= len(got)
 	}
 	wantLazyPeek(broker.FormatDeadLetterPath("q"))

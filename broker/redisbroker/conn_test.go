@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -90,13 +91,13 @@ func TestAClientLeavesAServerThatIsAReplicaNow(t *testing.T) {
 			if _, err := b.Send(t.Context(), "q", broker.Outgoing{SessionID: "s", Body: []byte("x")}); err != nil {
 				t.Fatal(err)
 			}
-			r, err := b.OpenReader(t.Context(), "q", broker.ReaderOptions{Slots: 1, Lease: 30 * time.Second})
+			r, err := b.OpenReader(t.Context(), "q", model.ReaderOptions{Slots: 1, Lease: 30 * time.Second})
 			if err != nil {
 				t.Fatal(err)
 			}
 			name := r.Name()
 			board.demotions.Add(1)
-			rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+			rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 			if err != nil || len(rep.Units) != 1 || r.Name() != name {
 				t.Fatalf("got %d units, %v, as %s; want one, as %s", len(rep.Units), err, r.Name(), name)
 			}

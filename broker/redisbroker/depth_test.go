@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -64,7 +65,7 @@ func readsOfTurns(t *testing.T, url string, n int) int64 {
 	}
 	say(t, fx.b, short, "a0")
 	for again := true; again; { // the other slot has all of it filed
-		rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{1}, Empty: 1, Top: 1})
+		rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{1}, Empty: 1, Top: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,11 +94,11 @@ func answering(t *testing.T, b *Broker, group string) (near, far string) {
 		t.Fatal(err)
 	}
 	say(t, b, e.Handle, "hello")
-	d, err := b.Receive(t.Context(), "far", broker.ReceiveOptions{Max: 1})
+	d, err := b.Receive(t.Context(), "far", model.ReceiveOptions{Max: 1})
 	if err != nil || len(d) != 1 {
 		t.Fatalf("received %d messages, %v", len(d), err)
 	}
-	if _, err := b.Settle(t.Context(), "far", d[0].Token, broker.Settlement{Unit: d[0].Unit}); err != nil {
+	if _, err := b.Settle(t.Context(), "far", d[0].Token, model.Settlement{Unit: d[0].Unit}); err != nil {
 		t.Fatal(err)
 	}
 	return e.Handle, d[0].Unit.Messages[0].Conversation

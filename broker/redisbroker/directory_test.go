@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -19,19 +20,19 @@ func TestAKnownDirectoryServesWhileItCannotBeRefreshed(t *testing.T) {
 	o := &fixture{opt: Options{URL: p.URL(), Namespace: "r", Log: func(msg string, _ ...any) { said = append(said, msg) }}}
 	b := o.open(t)
 	to := func(queue string) error {
-		return b.CheckEffect(t.Context(), &broker.Unit{}, &broker.Effect{Kind: broker.EffectSendTo, Queue: queue})
+		return b.CheckEffect(t.Context(), &model.Unit{}, &model.Effect{Kind: model.EffectSendTo, Queue: queue})
 	}
-	begin := &broker.Effect{Kind: broker.EffectBegin, From: "//A", To: "//B"}
+	begin := &model.Effect{Kind: model.EffectBegin, From: "//A", To: "//B"}
 	p.Down()
 	for range 3 {
 		b.dir.Stale()
 		if err := to("q"); err != nil {
 			t.Errorf("a send to a known queue: %v", err)
 		}
-		if err := b.CheckEffect(t.Context(), &broker.Unit{}, begin); err != nil {
+		if err := b.CheckEffect(t.Context(), &model.Unit{}, begin); err != nil {
 			t.Errorf("a dialog of a known service: %v", err)
 		}
-		if err := to("other"); !broker.Unanswered(err) {
+		if err := to("other"); !model.Unanswered(err) {
 			t.Errorf("a send to an unknown queue: %v, want that nobody answered", err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -114,27 +115,27 @@ func TestATurnThatNoReplicaConfirmsIsSettledAndTold(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r, err := fx.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1})
+	r, err := fx.b.OpenReader(t.Context(), "work", model.ReaderOptions{Slots: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var settle []broker.Settlement
+	var settle []model.Settlement
 	ids := []string{}
 	turn := func() {
 		t.Helper()
-		rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1, Settle: settle})
+		rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1, Settle: settle})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, res := range rep.Results {
-			if res.Err != nil || res.Consequence != broker.Committed {
+			if res.Err != nil || res.Consequence != model.Committed {
 				t.Errorf("result %+v, want committed", res)
 			}
 		}
 		settle = nil
 		for _, u := range rep.Units {
 			ids = append(ids, u.Messages[0].MessageID)
-			settle = append(settle, broker.Settlement{Unit: u, Verdict: broker.VerdictCommit})
+			settle = append(settle, model.Settlement{Unit: u, Verdict: model.VerdictCommit})
 		}
 	}
 	turn()

@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -42,10 +43,10 @@ func BenchmarkEndpointMemory(b *testing.B) {
 	}
 	drain := func() {
 		for more := true; more; {
-			deliveries, err := br.Receive(ctx, "q", broker.ReceiveOptions{Max: 100})
+			deliveries, err := br.Receive(ctx, "q", model.ReceiveOptions{Max: 100})
 			check(err)
 			for _, d := range deliveries {
-				_, err := br.Settle(ctx, "q", d.Token, broker.Settlement{})
+				_, err := br.Settle(ctx, "q", d.Token, model.Settlement{})
 				check(err)
 			}
 			more = len(deliveries) > 0
@@ -54,11 +55,11 @@ func BenchmarkEndpointMemory(b *testing.B) {
 	drain()
 	b.ReportMetric(used()/(2*dialogs), "B/open")
 	for _, e := range sides {
-		check(br.End(ctx, record.Handle(e.Handle[:8], e.Handle, record.Target), broker.Ending{}, 0))
+		check(br.End(ctx, record.Handle(e.Handle[:8], e.Handle, record.Target), model.Ending{}, 0))
 	}
 	drain()
 	for _, e := range sides {
-		check(br.End(ctx, e.Handle, broker.Ending{}, 0))
+		check(br.End(ctx, e.Handle, model.Ending{}, 0))
 	}
 	b.ReportMetric(used()/dialogs, "B/closed")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -56,16 +57,16 @@ func wantUncounted(t *testing.T, b *Broker) {
 
 var lookUp = redistest.Command("HMGET", "{r/qb}:ep")
 
-func oneSlot() broker.TurnRequest { return broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1} }
+func oneSlot() model.TurnRequest { return model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1} }
 
-func commitOf(u *broker.Unit) broker.TurnRequest {
+func commitOf(u *model.Unit) model.TurnRequest {
 	req := oneSlot()
-	req.Settle = []broker.Settlement{{Unit: u}}
+	req.Settle = []model.Settlement{{Unit: u}}
 	return req
 }
 
 // wantUnit checks that a turn handed out one message with what its conversation says.
-func wantUnit(t *testing.T, rep broker.TurnReply, err error, body string) *broker.Unit {
+func wantUnit(t *testing.T, rep model.TurnReply, err error, body string) *model.Unit {
 	t.Helper()
 	if err != nil || len(rep.Units) != 1 {
 		t.Fatalf("got %d units, %v; want %s", len(rep.Units), err, body)
@@ -83,17 +84,17 @@ func TestAReceiveBringsWhatItNeeds(t *testing.T) {
 	talk(t, fx.b, "m0")
 	b := open()
 	look := p.CutRequest(lookUp)
-	d, err := b.Receive(t.Context(), "qb", broker.ReceiveOptions{Max: 1, Lock: time.Minute})
+	d, err := b.Receive(t.Context(), "qb", model.ReceiveOptions{Max: 1, Lock: time.Minute})
 	if err != nil || len(d) != 1 {
 		t.Fatalf("got %d deliveries, %v", len(d), err)
 	}
-	wantUnit(t, broker.TurnReply{Units: []*broker.Unit{d[0].Unit}}, nil, "m0")
+	wantUnit(t, model.TurnReply{Units: []*model.Unit{d[0].Unit}}, nil, "m0")
 	select {
 	case <-look.Hit():
 		t.Error("the receive looked its conversation up in a call of its own")
 	default:
 	}
-	if r, err := b.Settle(t.Context(), "qb", d[0].Token, broker.Settlement{}); err != nil || r.Consequence != broker.Committed {
+	if r, err := b.Settle(t.Context(), "qb", d[0].Token, model.Settlement{}); err != nil || r.Consequence != model.Committed {
 		t.Errorf("settled: %+v, %v", r, err)
 	}
 	wantUncounted(t, fx.b)
@@ -106,7 +107,7 @@ func TestAFirstTurnBringsWhatItNeeds(t *testing.T) {
 	for range 6 {
 		b := open()
 		p.CutRequest(lookUp)
-		r, err := b.OpenReader(t.Context(), "qb", broker.ReaderOptions{Slots: 1})
+		r, err := b.OpenReader(t.Context(), "qb", model.ReaderOptions{Slots: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,11 +125,11 @@ func TestAFirstTurnBringsWhatItNeeds(t *testing.T) {
 func TestALaterTurnLooksAgain(t *testing.T) {
 	p, open, fx := behindProxy(t)
 	talk(t, fx.b, "m0", "m1", "m2")
-	r, err := open().OpenReader(t.Context(), "qb", broker.ReaderOptions{Slots: 1})
+	r, err := open().OpenReader(t.Context(), "qb", model.ReaderOptions{Slots: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var u *broker.Unit
+	var u *model.Unit
 	for _, body := range []string{"m0", "m1", "m2"} {
 		req := oneSlot()
 		if u != nil {
@@ -157,7 +158,7 @@ func TestALaterTurnLooksAgain(t *testing.T) {
 func TestAFailedLookUpHidesNoCommit(t *testing.T) {
 	p, open, fx := behindProxy(t)
 	talk(t, fx.b, "m0", "m1", "m2")
-	r, err := open().OpenReader(t.Context(), "qb", broker.ReaderOptions{Slots: 1, Lease: 2 * time.Second})
+	r, err := open().OpenReader(t.Context(), "qb", model.ReaderOptions{Slots: 1, Lease: 2 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,13 +173,13 @@ func TestAFailedLookUpHidesNoCommit(t *testing.T) {
 		p.CutRequest(lookUp)
 	}
 	rep, err = r.Turn(t.Context(), commitOf(u))
-	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != broker.Committed {
+	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != model.Committed {
 		t.Fatalf("the turn that committed says %+v, %v", rep.Results, err)
 	}
 	if len(rep.Units) != 0 || !rep.Again {
 		t.Errorf("got %d units, again %v; want none, and another turn at once", len(rep.Units), rep.Again)
 	}
-	rep, err = r.Turn(t.Context(), broker.TurnRequest{Top: 1})
+	rep, err = r.Turn(t.Context(), model.TurnRequest{Top: 1})
 	if err != nil || len(rep.Results) != 0 || rep.Waiting != 1 {
 		t.Fatalf("got results %v, %d waiting, %v; want what was not handed out to wait again", rep.Results, rep.Waiting, err)
 	}

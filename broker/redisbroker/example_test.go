@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 // Open connects to a Redis that is there.
@@ -42,14 +43,14 @@ func ExampleOpenEmbedded() {
 		log.Fatal(err)
 	}
 
-	deliveries, err := b.Receive(ctx, "orders", broker.ReceiveOptions{Max: 1})
+	deliveries, err := b.Receive(ctx, "orders", model.ReceiveOptions{Max: 1})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, d := range deliveries {
 		fmt.Printf("received: %s\n", d.Unit.Messages[0].Body)
 		// The message stays locked until it is settled. A commit consumes it.
-		done := broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}
+		done := model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}
 		if _, err := b.Settle(ctx, "orders", d.Token, done); err != nil {
 			log.Fatal(err)
 		}

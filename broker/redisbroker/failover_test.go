@@ -15,6 +15,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -137,12 +138,12 @@ func (x *traffic) sendPlain(ctx context.Context) {
 }
 
 // did is the effect that writes down that a message was handled.
-func did(u *broker.Unit) broker.Effect {
+func did(u *model.Unit) model.Effect {
 	m := &u.Messages[0]
 	if u.Group == "" {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: "q", Message: broker.Outgoing{SessionID: strings.TrimSuffix(string(m.Body), "."), Body: m.Body}}
+		return model.Effect{Kind: model.EffectSendTo, Queue: "q", Message: broker.Outgoing{SessionID: strings.TrimSuffix(string(m.Body), "."), Body: m.Body}}
 	}
-	return broker.Effect{Kind: broker.EffectPutState, Key: "did", Value: append(slices.Clone(u.State["did"]), m.Body...)}
+	return model.Effect{Kind: model.EffectPutState, Key: "did", Value: append(slices.Clone(u.State["did"]), m.Body...)}
 }
 
 // sendDialog sends on a dialog, and begins another when that is lost.
@@ -180,7 +181,7 @@ func (x *traffic) note(group, id string, err error) {
 // serve is one reader after the other; one that is refused or fails is closed, and another opened.
 func (x *traffic) serve(ctx context.Context, queue string) {
 	for !over(ctx, x.stop) {
-		r, err := x.b.OpenReader(ctx, queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: 2 * time.Second})
+		r, err := x.b.OpenReader(ctx, queue, model.ReaderOptions{Slots: 1, Limit: 100, Lease: 2 * time.Second})
 		if err != nil || r == nil {
 			server.PauseFor(ctx, 20*time.Millisecond)
 			continue
@@ -192,7 +193,7 @@ func (x *traffic) serve(ctx context.Context, queue string) {
 	}
 }
 
-func (x *traffic) turns(ctx context.Context, r broker.Reader) {
+func (x *traffic) turns(ctx context.Context, r model.Reader) {
 	req := oneSlot()
 	for ctx.Err() == nil && (!over(ctx, x.stop) || len(req.Settle) > 0) {
 		rep, err := r.Turn(ctx, req)
@@ -206,14 +207,14 @@ func (x *traffic) turns(ctx context.Context, r broker.Reader) {
 		}
 		u := rep.Units[0]
 		if u.Messages[0].Kind != broker.KindApp {
-			req.Settle = []broker.Settlement{{Unit: u, Verdict: broker.VerdictCommit}}
+			req.Settle = []model.Settlement{{Unit: u, Verdict: model.VerdictCommit}}
 			continue
 		}
 		x.mu.Lock()
 		x.runs++
 		x.mu.Unlock()
 		server.PauseFor(ctx, rand.N(x.slowest))
-		req.Settle = []broker.Settlement{{Unit: u, Verdict: broker.VerdictCommit, Effects: []broker.Effect{did(u)}}}
+		req.Settle = []model.Settlement{{Unit: u, Verdict: model.VerdictCommit, Effects: []model.Effect{did(u)}}}
 	}
 }
 

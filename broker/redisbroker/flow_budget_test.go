@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -49,7 +50,7 @@ func sessionIf(sessions bool, i int) string {
 }
 
 // takeLarge has a reader take all the large messages.
-func (x *backlogRig) takeLarge() (r broker.Reader, units []*broker.Unit) {
+func (x *backlogRig) takeLarge() (r model.Reader, units []*model.Unit) {
 	r, req := x.reader("q", largeMessages, 1)
 	for len(req.Free) > 0 {
 		rep, err := r.Turn(x.t.Context(), req)
@@ -60,8 +61,8 @@ func (x *backlogRig) takeLarge() (r broker.Reader, units []*broker.Unit) {
 }
 
 // settleAll settles the units in one call, and closes the reader.
-func (x *backlogRig) settleAll(r broker.Reader, units []*broker.Unit, s broker.Settlement) {
-	var req broker.TurnRequest
+func (x *backlogRig) settleAll(r model.Reader, units []*model.Unit, s model.Settlement) {
+	var req model.TurnRequest
 	for _, s.Unit = range units {
 		req.Settle = append(req.Settle, s)
 	}
@@ -114,16 +115,16 @@ func TestFairIndexingOfABacklogKeepsTheBudget(t *testing.T) {
 
 func TestFairIndexingOfReturnedMessagesKeepsTheBudget(t *testing.T) {
 	tier.Slow(t)
-	for name, giveBack := range map[string]func(*backlogRig, broker.Reader, []*broker.Unit){
-		"rollback": func(x *backlogRig, r broker.Reader, units []*broker.Unit) {
-			x.settleAll(r, units, broker.Settlement{Verdict: broker.VerdictRollback})
+	for name, giveBack := range map[string]func(*backlogRig, model.Reader, []*model.Unit){
+		"rollback": func(x *backlogRig, r model.Reader, units []*model.Unit) {
+			x.settleAll(r, units, model.Settlement{Verdict: model.VerdictRollback})
 		},
-		"retry": func(x *backlogRig, r broker.Reader, units []*broker.Unit) {
-			x.settleAll(r, units, broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Second})
+		"retry": func(x *backlogRig, r model.Reader, units []*model.Unit) {
+			x.settleAll(r, units, model.Settlement{Verdict: model.VerdictRollback, Pause: time.Second})
 			x.after(time.Second)
 		},
-		"close":     func(x *backlogRig, r broker.Reader, _ []*broker.Unit) { x.ok(r.Close(x.t.Context())) },
-		"lease end": func(x *backlogRig, _ broker.Reader, _ []*broker.Unit) { x.after(2 * time.Minute) },
+		"close":     func(x *backlogRig, r model.Reader, _ []*model.Unit) { x.ok(r.Close(x.t.Context())) },
+		"lease end": func(x *backlogRig, _ model.Reader, _ []*model.Unit) { x.after(2 * time.Minute) },
 	} {
 		for kind, sessions := range map[string]bool{"plain": false, "sessions": true} {
 			t.Run(name+", "+kind, func(t *testing.T) {
@@ -152,7 +153,7 @@ func TestFairQueuesDeliverReturnedMessagesBeforeNewerOnes(t *testing.T) {
 	x.sendAs("b", "", 1)
 	x.file("q") // so that it is indexed first, while the keys of the others are unknown
 	x.configure("q", byTenant)
-	if rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Top: 1}); err != nil || len(rep.Units) != 1 {
+	if rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Top: 1}); err != nil || len(rep.Units) != 1 {
 		t.Fatalf("received %d units while the index is built, %v; want 1", len(rep.Units), err)
 	}
 	x.wantBoundedCalls(func() {
@@ -172,7 +173,7 @@ func TestFairIndexingOfCommittedSessionsKeepsTheBudget(t *testing.T) {
 	x.sendLarge(true, func() { x.file("q") })
 	x.wantBoundedCalls(func() {
 		x.configure("q", byTenant)
-		x.settleAll(r, rep.Units, broker.Settlement{})
+		x.settleAll(r, rep.Units, model.Settlement{})
 		x.wantRoundRobin()
 	})
 }
@@ -189,7 +190,7 @@ func TestFairFilingOfManyPrioritiesKeepsTheBudget(t *testing.T) {
 	for _, s := range d.Services {
 		e, err := x.b.Begin(t.Context(), broker.Dialog{From: "from", To: s.Name})
 		x.ok(err)
-		x.commitEffects(slices.Repeat([]broker.Effect{{Kind: broker.EffectSend, Conversation: e.Handle, Message: broker.Outgoing{Body: make([]byte, largeBytes)}}}, 3))
+		x.commitEffects(slices.Repeat([]model.Effect{{Kind: model.EffectSend, Conversation: e.Handle, Message: broker.Outgoing{Body: make([]byte, largeBytes)}}}, 3))
 	}
 	x.wantBoundedCalls(func() {
 		x.configure("q", byTenant)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -51,13 +52,13 @@ func TestAStaleFairIndexDeliversNothingTwice(t *testing.T) {
 	for _, key := range []string{"fair:waiting", "fair:ring"} {
 		x.do(t, "COPY", prefix+key, prefix+key+"-before")
 	}
-	if got := x.receive("q", broker.ReceiveOptions{Max: 2}); len(got) != 2 {
+	if got := x.receive("q", model.ReceiveOptions{Max: 2}); len(got) != 2 {
 		t.Fatalf("received %d messages, want 2", len(got))
 	}
 	for _, key := range []string{"fair:waiting", "fair:ring"} {
 		x.do(t, "RENAME", prefix+key+"-before", prefix+key)
 	}
-	if got, err := x.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 2}); err != nil || len(got) != 0 {
+	if got, err := x.b.Receive(t.Context(), "q", model.ReceiveOptions{Max: 2}); err != nil || len(got) != 0 {
 		t.Errorf("received %d messages that are locked, or behind a locked one: %v", len(got), err)
 	}
 	x.audit()
@@ -75,7 +76,7 @@ func TestALongBacklogIsIndexedInSteps(t *testing.T) {
 		t.Errorf("largest keys: got %v, want %v", got, want)
 	}
 	var first []int64
-	for _, d := range x.receive("q", broker.ReceiveOptions{Max: 3}) {
+	for _, d := range x.receive("q", model.ReceiveOptions{Max: 3}) {
 		first = append(first, d.Unit.Messages[0].SequenceNumber)
 	}
 	if want := []int64{1, 1501, 3001}; !slices.Equal(first, want) {
@@ -107,7 +108,7 @@ func TestAWaitingReceiveSleepsUntilTheNextToken(t *testing.T) {
 		t.Fatal(err)
 	}
 	receive := func() (lockedUntil time.Time) {
-		got, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Wait: time.Minute})
+		got, err := b.Receive(t.Context(), "q", model.ReceiveOptions{Wait: time.Minute})
 		if err != nil || len(got) != 1 {
 			t.Fatalf("received %v, %v", got, err)
 		}
@@ -152,7 +153,7 @@ func TestAFairQueueDeliversNothingThatExpiredWhileLocked(t *testing.T) {
 	rep, err := r.Turn(t.Context(), req)
 	x.ok(err)
 	x.after(time.Second)
-	req.Settle = []broker.Settlement{{Unit: rep.Units[0], Verdict: broker.VerdictRelease}}
+	req.Settle = []model.Settlement{{Unit: rep.Units[0], Verdict: model.VerdictRelease}}
 	if rep, err = r.Turn(t.Context(), req); err != nil || len(rep.Units) != 0 {
 		t.Errorf("received %d expired messages, %v", len(rep.Units), err)
 	}
@@ -168,11 +169,11 @@ func TestAFairKeyAtItsLimitHidesNoSessionOfAnother(t *testing.T) {
 	x := newRig(t, failOnReindex)
 	x.configure("q", func(q *broker.QueueSettings) { q.Fairness = broker.Fairness{Key: "tenant", MaxConcurrency: 1} })
 	x.send("q", 1, ofTenant("a", "running"))
-	x.receive("q", broker.ReceiveOptions{})
+	x.receive("q", model.ReceiveOptions{})
 	x.send("q", 1, ofTenant("a", "held back"))
 	x.send("q", 40, ofTenant("b", "")) // more than are searched for a session
 	x.send("q", 1, ofTenant("b", "wanted"))
-	if got := x.receive("q", broker.ReceiveOptions{NextSession: true})[0].Unit.Messages[0].SessionID; got != "wanted" {
+	if got := x.receive("q", model.ReceiveOptions{NextSession: true})[0].Unit.Messages[0].SessionID; got != "wanted" {
 		t.Errorf("received the session %q", got)
 	}
 	x.audit()
@@ -207,7 +208,7 @@ func TestAFairQueueCountsATimerBehindALockedMessage(t *testing.T) {
 	x.configure("to", byTenant)
 	e := x.dialog(1)
 	x.ok(x.b.Timer(t.Context(), e.FarHandle, time.Second, "", "", 0))
-	x.receive("to", broker.ReceiveOptions{})
+	x.receive("to", model.ReceiveOptions{})
 	x.after(time.Second)
 	same(t, "largest keys", x.info("to").LargestKeys, []broker.KeyBacklog{{Waiting: 1, InFlight: 1}})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestForgottenJobsDoNotCountTowardsMaxFinished(t *testing.T) {
@@ -16,7 +17,7 @@ func TestForgottenJobsDoNotCountTowardsMaxFinished(t *testing.T) {
 	finish := func(more int, wantKept int64) []broker.Job {
 		t.Helper()
 		x.send("jobs", more, broker.Outgoing{})
-		x.settle("jobs", x.receive("jobs", broker.ReceiveOptions{Max: more}), broker.Settlement{Verdict: broker.VerdictCommit})
+		x.settle("jobs", x.receive("jobs", model.ReceiveOptions{Max: more}), model.Settlement{Verdict: model.VerdictCommit})
 		x.after(time.Minute)
 		page, err := x.b.ListJobs(t.Context(), "jobs", broker.JobCompleted, "", 100)
 		x.ok(err)

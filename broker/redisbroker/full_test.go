@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -17,7 +18,7 @@ type fullHouse struct {
 	t      *testing.T
 	b      *redisbroker.Broker // connected when it was full already
 	dialog string
-	reader broker.Reader // one that was there before
+	reader model.Reader // one that was there before
 }
 
 // defsOfFull are the definitions of the house: a queue of plain messages, two that talk, one that is deleted, one that is idle.
@@ -49,11 +50,11 @@ func newFullHouse(t *testing.T) *fullHouse {
 		}
 	}
 	for range 2 { // two dead letters
-		got, err := b.Receive(ctx, "plain", broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := b.Receive(ctx, "plain", model.ReceiveOptions{Max: 1, Top: 1})
 		if err != nil || len(got) != 1 {
 			t.Fatalf("received %v, %v", got, err)
 		}
-		if _, err := b.Settle(ctx, "plain", got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: broker.VerdictDeadLetter, Reason: "Test"}); err != nil {
+		if _, err := b.Settle(ctx, "plain", got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: model.VerdictDeadLetter, Reason: "Test"}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -109,7 +110,7 @@ func TestAFullRedisCanBeDrained(t *testing.T) {
 		{"a reader that was there", h.oldReader},
 		{"turn a queue off", func() error { return h.b.SetStatus(ctx, "web", broker.QueueDisabled) }},
 		{"turn it on", func() error { return h.b.SetStatus(ctx, "web", broker.QueueActive) }},
-		{"end a dialog", func() error { return h.b.End(ctx, h.dialog, broker.Ending{Code: 1, Text: "full"}, 0) }},
+		{"end a dialog", func() error { return h.b.End(ctx, h.dialog, model.Ending{Code: 1, Text: "full"}, 0) }},
 		{"make a dead letter of one message", h.takeOutOne},
 		{"purge", func() error { _, err := h.b.Purge(ctx, "plain"); return err }},
 		{"delete a queue", func() error { return h.b.DeleteQueue(ctx, "old") }},
@@ -142,21 +143,21 @@ func wantLen[T any](list []T, err error) func(n int) error {
 // receive takes one message with a lock, prolongs it and completes it.
 func (h *fullHouse) receive() error {
 	ctx := context.Background()
-	got, err := h.b.Receive(ctx, "plain", broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := h.b.Receive(ctx, "plain", model.ReceiveOptions{Max: 1, Top: 1})
 	if err != nil || len(got) != 1 {
 		return fmt.Errorf("received %v, %w", got, err)
 	}
 	if _, err := h.b.Renew(ctx, "plain", got[0].Token); err != nil {
 		return err
 	}
-	_, err = h.b.Settle(ctx, "plain", got[0].Token, broker.Settlement{Unit: got[0].Unit})
+	_, err = h.b.Settle(ctx, "plain", got[0].Token, model.Settlement{Unit: got[0].Unit})
 	return err
 }
 
 // newReader registers, takes two messages, lives on for a while and goes.
 func (h *fullHouse) newReader() error {
 	ctx := context.Background()
-	r, err := h.b.OpenReader(ctx, "plain", broker.ReaderOptions{Slots: 2, Limit: 4, Lease: 5 * time.Second})
+	r, err := h.b.OpenReader(ctx, "plain", model.ReaderOptions{Slots: 2, Limit: 4, Lease: 5 * time.Second})
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func (h *fullHouse) newReader() error {
 	if err := r.Renew(ctx); err != nil {
 		return err
 	}
-	take(h.t, r, 0, 1, broker.Settlement{Unit: units[0]}, broker.Settlement{Unit: units[1], Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError})
+	take(h.t, r, 0, 1, model.Settlement{Unit: units[0]}, model.Settlement{Unit: units[1], Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError})
 	return r.Close(ctx)
 }
 
@@ -177,7 +178,7 @@ func (h *fullHouse) oldReader() error {
 	if len(units) != 1 {
 		return fmt.Errorf("got %d units", len(units))
 	}
-	take(h.t, h.reader, 0, 1, broker.Settlement{Unit: units[0]})
+	take(h.t, h.reader, 0, 1, model.Settlement{Unit: units[0]})
 	return h.reader.Close(context.Background())
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // barred has the separator of a header's fields.
@@ -36,7 +37,7 @@ func TestAnEditMendsADeadLetterOfAFullQueue(t *testing.T) {
 	x.ok(err)
 	letters, err = x.b.List(t.Context(), path, 0, 10)
 	x.ok(err)
-	if dead := letters[0].Dead; dead.Reason != broker.ReasonEdited || dead.Source != "out" || dead.At.IsZero() {
+	if dead := letters[0].Dead; dead.Reason != model.ReasonEdited || dead.Source != "out" || dead.At.IsZero() {
 		t.Errorf("the edited dead letter is %+v", dead)
 	}
 }
@@ -49,8 +50,8 @@ func TestAFullQueuesNameStaysText(t *testing.T) {
 			if _, err := x.b.Send(t.Context(), barred, broker.Outgoing{Body: []byte("x")}); !errors.Is(err, broker.ErrQuota) || !strings.Contains(err.Error(), full) {
 				t.Errorf("a send: %v", err)
 			}
-			send := broker.Effect{Kind: broker.EffectSendTo, Queue: barred, Message: broker.Outgoing{Body: []byte("x")}}
-			x.commitEffects([]broker.Effect{send, send})
+			send := model.Effect{Kind: model.EffectSendTo, Queue: barred, Message: broker.Outgoing{Body: []byte("x")}}
+			x.commitEffects([]model.Effect{send, send})
 			stored := x.b.conn.Redis().XRange(t.Context(), x.b.conn.Keys().Prefix("from")+"t:s:5", "-", "+").Val()
 			for header := range stored[0].Values {
 				if isUnescaped := strings.Contains(header, barred); isUnescaped != (patch != nil) {

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/scripts"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -42,8 +43,8 @@ var growthRows = []growthRow{
 
 func (x *rig) fillDeadLetterQueue(n int) {
 	x.send("q", n, broker.Outgoing{})
-	x.drain("q", 32, 1, func(*broker.Unit) broker.Settlement {
-		return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "NoPrice"}
+	x.drain("q", 32, 1, func(*model.Unit) model.Settlement {
+		return model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "NoPrice"}
 	})
 }
 
@@ -61,7 +62,7 @@ func resubmitDeadLetters(x *rig, n int) func() {
 	return func() {
 		job, err := x.b.PlanResubmit(x.t.Context(), "q")
 		x.ok(err)
-		x.ok(x.b.ResubmitMany(x.t.Context(), &job, broker.ResubmitOptions{}, func(_ int64, _ broker.Receipt, err error) { x.ok(err) }))
+		x.ok(x.b.ResubmitMany(x.t.Context(), &job, model.ResubmitOptions{}, func(_ int64, _ model.Receipt, err error) { x.ok(err) }))
 		x.wantCounts("q", broker.Counts{Ready: int64(n)})
 	}
 }
@@ -70,8 +71,8 @@ func endFiled(x *rig, n int) func() {
 	e := x.dialog(n)
 	x.file("to")
 	return func() {
-		x.drain("to", 1, 1, func(*broker.Unit) broker.Settlement {
-			return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectEnd, Conversation: e.FarHandle}}}
+		x.drain("to", 1, 1, func(*model.Unit) model.Settlement {
+			return model.Settlement{Effects: []model.Effect{{Kind: model.EffectEnd, Conversation: e.FarHandle}}}
 		})
 		if q := x.info("to"); q.Bytes != 0 || q.Counts.Total != 0 {
 			x.t.Errorf("%d bytes and %+v are left", q.Bytes, q.Counts)
@@ -83,7 +84,7 @@ func endArchived(x *rig, n int) func() {
 	x.configure("from", func(q *broker.QueueSettings) { q.Retention, q.Archive = true, true })
 	e := x.dialog(n)
 	return func() {
-		x.ok(x.b.End(x.t.Context(), e.Handle, broker.Ending{}, 0))
+		x.ok(x.b.End(x.t.Context(), e.Handle, model.Ending{}, 0))
 		if rows, err := x.b.Retained(x.t.Context(), e.Handle); err != nil || len(rows) > 0 {
 			x.t.Errorf("an ended conversation shows %d rows, %v", len(rows), err)
 		}
@@ -154,9 +155,9 @@ func deadReaderLarge(x *rig, n int) func() {
 
 func manyEffects(x *rig, n int) func() {
 	x.send("q", n, broker.Outgoing{})
-	sends := slices.Repeat([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: make([]byte, 4000)}}}, 1000)
+	sends := slices.Repeat([]model.Effect{{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: make([]byte, 4000)}}}, 1000)
 	return func() {
-		x.drain("q", 64, 1, func(*broker.Unit) broker.Settlement { return broker.Settlement{Effects: sends} })
+		x.drain("q", 64, 1, func(*model.Unit) model.Settlement { return model.Settlement{Effects: sends} })
 		x.wantCounts("out", broker.Counts{Ready: int64(1000 * n)})
 	}
 }
@@ -164,11 +165,11 @@ func manyEffects(x *rig, n int) func() {
 func failedBatch(x *rig, n int) func() {
 	x.send("q", n, broker.Outgoing{SessionID: "s"})
 	return func() {
-		got := x.drain("q", 1, n, func(u *broker.Unit) broker.Settlement {
+		got := x.drain("q", 1, n, func(u *model.Unit) model.Settlement {
 			if len(u.Messages) > 1 {
-				return broker.Settlement{Verdict: broker.VerdictRollback}
+				return model.Settlement{Verdict: model.VerdictRollback}
 			}
-			return broker.Settlement{}
+			return model.Settlement{}
 		})
 		if !slices.Equal(got, numbered(n)) {
 			x.t.Errorf("committed %d of %d, or out of order", len(got), n)
@@ -335,9 +336,9 @@ func TestAUnitIsBoundedInBytes(t *testing.T) {
 	x := newRig(t, nil)
 	x.send("q", 12, broker.Outgoing{SessionID: "s", Body: make([]byte, 1_000_000)})
 	var sizes []int
-	x.drain("q", 1, 100, func(u *broker.Unit) broker.Settlement {
+	x.drain("q", 1, 100, func(u *model.Unit) model.Settlement {
 		sizes = append(sizes, len(u.Messages))
-		return broker.Settlement{}
+		return model.Settlement{}
 	})
 	if !slices.Equal(sizes, []int{8, 4}) {
 		t.Errorf("units of %v messages, want 8 and 4", sizes)

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -46,7 +47,7 @@ func TestARefusedHintFailsNoScript(t *testing.T) {
 	if len(units) != 2 {
 		t.Fatalf("received %d units, want 2", len(units))
 	}
-	take(t, r, 0, 1, broker.Settlement{Unit: units[0]}, broker.Settlement{Unit: units[1]})
+	take(t, r, 0, 1, model.Settlement{Unit: units[0]}, model.Settlement{Unit: units[1]})
 	e, err := b.Begin(ctx, broker.Dialog{From: "//web", To: "//stock"})
 	if err != nil {
 		t.Fatal(err)

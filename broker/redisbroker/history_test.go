@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -62,13 +63,13 @@ func (x *historyRig) send(n int) {
 
 func (x *historyRig) heartbeat(committed, rolledBack int64) {
 	x.t.Helper()
-	monitors := []broker.MonitorReport{{Queue: "orders", Committed: committed, RolledBack: rolledBack}}
-	x.ok(x.a.PublishHost(x.t.Context(), broker.HostReport{Name: "web1", Monitors: monitors}, time.Minute))
+	monitors := []model.MonitorReport{{Queue: "orders", Committed: committed, RolledBack: rolledBack}}
+	x.ok(x.a.PublishHost(x.t.Context(), model.HostReport{Name: "web1", Monitors: monitors}, time.Minute))
 }
 
 func (x *historyRig) want(step time.Duration, want ...broker.Traffic) broker.TrafficHistory {
 	x.t.Helper()
-	h, err := x.a.ReadHistory(x.t.Context(), broker.HistoryResolution{Step: step, Points: len(want)}, "orders", "idle", "unknown")
+	h, err := x.a.ReadHistory(x.t.Context(), model.HistoryResolution{Step: step, Points: len(want)}, "orders", "idle", "unknown")
 	x.ok(err)
 	if d := cmp.Diff(map[string][]broker.Traffic{"orders": want}, h.Queues) + cmp.Diff(want, h.Total); d != "" {
 		x.t.Errorf("points of %v (-want +got):\n%s", step, d)
@@ -77,7 +78,7 @@ func (x *historyRig) want(step time.Duration, want ...broker.Traffic) broker.Tra
 }
 
 func TestHistoryCountsTrafficOnce(t *testing.T) {
-	const step = broker.HistoryInterval
+	const step = model.HistoryInterval
 	for server, url := range map[string]string{"real": redistest.Shared(t).URL(), "embedded": redistest.StartEmbedded(t).URL()} {
 		t.Run(server, func(t *testing.T) {
 			x := newHistoryRig(t, url)
@@ -114,22 +115,22 @@ func TestHistoryCountsExternalAttempts(t *testing.T) {
 	x := newHistoryRig(t, redistest.Shared(t).URL())
 	x.send(3)
 	x.sampleAfter(0)
-	got, err := x.a.Receive(t.Context(), "orders", broker.ReceiveOptions{Max: 3})
+	got, err := x.a.Receive(t.Context(), "orders", model.ReceiveOptions{Max: 3})
 	x.ok(err)
-	for i, verdict := range []broker.Verdict{broker.VerdictCommit, broker.VerdictRollback, broker.VerdictRelease} {
-		_, err := x.a.Settle(t.Context(), "orders", got[i].Token, broker.Settlement{Verdict: verdict})
+	for i, verdict := range []model.Verdict{model.VerdictCommit, model.VerdictRollback, model.VerdictRelease} {
+		_, err := x.a.Settle(t.Context(), "orders", got[i].Token, model.Settlement{Verdict: verdict})
 		x.ok(err)
 	}
-	x.sampleAfter(broker.HistoryInterval)
-	x.sampleAfter(broker.HistoryInterval)
-	x.want(broker.HistoryInterval, broker.Traffic{Committed: 1, Failed: 1, Backlog: 2}, broker.Traffic{Backlog: 2})
+	x.sampleAfter(model.HistoryInterval)
+	x.sampleAfter(model.HistoryInterval)
+	x.want(model.HistoryInterval, broker.Traffic{Committed: 1, Failed: 1, Backlog: 2}, broker.Traffic{Backlog: 2})
 }
 
 func TestHistoryIsBounded(t *testing.T) {
 	x := newHistoryRig(t, redistest.Shared(t).URL())
 	x.sampleAfter(0)
 	x.send(3)
-	x.sampleAfter(broker.HistoryInterval)
+	x.sampleAfter(model.HistoryInterval)
 	found := 0
 	x.ok(x.a.conn.EachKey(t.Context(), x.a.conn.Keys().Key("history:"), func(keys []string) error {
 		for _, key := range keys {
@@ -146,10 +147,10 @@ func TestHistoryIsBounded(t *testing.T) {
 
 	x.ok(x.a.DeleteQueue(t.Context(), "orders"))
 	applyDefinitions(t, x.a, queuesNamed("orders"))
-	if h, err := x.a.ReadHistory(t.Context(), broker.HistoryResolutions()[0], "orders"); err != nil || len(h.Queues) != 0 {
+	if h, err := x.a.ReadHistory(t.Context(), model.HistoryResolutions()[0], "orders"); err != nil || len(h.Queues) != 0 {
 		t.Errorf("a recreated queue has the history %v, %v", h.Queues, err)
 	}
-	if _, err := x.a.ReadHistory(t.Context(), broker.HistoryResolution{Step: time.Minute, Points: 61}); !errors.Is(err, broker.ErrInvalid) {
+	if _, err := x.a.ReadHistory(t.Context(), model.HistoryResolution{Step: time.Minute, Points: 61}); !errors.Is(err, broker.ErrInvalid) {
 		t.Errorf("more points than are kept: %v", err)
 	}
 }
@@ -159,8 +160,8 @@ func TestHistoryOnACluster(t *testing.T) {
 	x := newHistoryRig(t, "redis-cluster://"+redistest.StartCluster(t).Addrs()[0])
 	x.sampleAfter(0)
 	x.send(3)
-	x.sampleAfter(broker.HistoryInterval)
-	x.want(broker.HistoryInterval, broker.Traffic{Enqueued: 3, Backlog: 3})
+	x.sampleAfter(model.HistoryInterval)
+	x.want(model.HistoryInterval, broker.Traffic{Enqueued: 3, Backlog: 3})
 }
 
 func TestTheEmbeddedBrokerDropsOldHistory(t *testing.T) {
@@ -173,7 +174,7 @@ func TestTheEmbeddedBrokerDropsOldHistory(t *testing.T) {
 	defer b.Close()
 	const samples = 160
 	for range samples {
-		clock.Add(broker.HistoryInterval.Milliseconds())
+		clock.Add(model.HistoryInterval.Milliseconds())
 		if err := b.RecordHistory(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -216,18 +217,18 @@ func (l *largestCall) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.
 func TestALargeSampleIsWrittenInParts(t *testing.T) {
 	x := newHistoryRig(t, redistest.Shared(t).URL())
 	report := func(committed int64) {
-		monitors := []broker.MonitorReport{{Queue: "orders", Committed: committed}}
+		monitors := []model.MonitorReport{{Queue: "orders", Committed: committed}}
 		for i := range 500 {
-			monitors = append(monitors, broker.MonitorReport{Queue: fmt.Sprint("other|", i), Committed: committed})
+			monitors = append(monitors, model.MonitorReport{Queue: fmt.Sprint("other|", i), Committed: committed})
 		}
 		for host := range 10 {
-			x.ok(x.a.PublishHost(t.Context(), broker.HostReport{Name: fmt.Sprint("web|", host), Monitors: monitors}, time.Minute))
+			x.ok(x.a.PublishHost(t.Context(), model.HostReport{Name: fmt.Sprint("web|", host), Monitors: monitors}, time.Minute))
 		}
 	}
 	sampler, calls := x.b, &largestCall{countersLeft: -1}
 	sampler.conn.Redis().AddHook(calls)
 	sample := func() error {
-		x.clock.Add(broker.HistoryInterval.Milliseconds())
+		x.clock.Add(model.HistoryInterval.Milliseconds())
 		return sampler.RecordHistory(t.Context())
 	}
 	report(100)
@@ -240,7 +241,7 @@ func TestALargeSampleIsWrittenInParts(t *testing.T) {
 	}
 	report(107)
 	x.ok(sample())
-	x.want(broker.HistoryInterval, broker.Traffic{Committed: 10}, broker.Traffic{}, broker.Traffic{Committed: 60})
+	x.want(model.HistoryInterval, broker.Traffic{Committed: 10}, broker.Traffic{}, broker.Traffic{Committed: 60})
 	if calls.bytes > 40_000 {
 		t.Errorf("one call had %d bytes", calls.bytes)
 	}

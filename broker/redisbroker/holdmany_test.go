@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -27,18 +28,18 @@ func (x *lost) sendMany(sessions int) {
 }
 
 // takeMany has a new reader receive all of them, top to a unit.
-func (x *lost) takeMany(top int) (broker.Reader, []*broker.Unit) {
+func (x *lost) takeMany(top int) (model.Reader, []*model.Unit) {
 	x.t.Helper()
-	r, err := x.b.OpenReader(x.t.Context(), "q", broker.ReaderOptions{Slots: 1, Lease: time.Minute})
+	r, err := x.b.OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 1, Lease: time.Minute})
 	if err != nil {
 		x.t.Fatal(err)
 	}
 	if top > 1 { // so that units are full although a call reads only some of the sessions' messages
 		(&rig{x.fixture, x.t}).file("q")
 	}
-	var units []*broker.Unit
+	var units []*model.Unit
 	for len(units) < manyHeld/top {
-		rep, err := r.Turn(x.t.Context(), broker.TurnRequest{Free: make([]int, manyHeld/top-len(units)), Empty: 1, Top: top})
+		rep, err := r.Turn(x.t.Context(), model.TurnRequest{Free: make([]int, manyHeld/top-len(units)), Empty: 1, Top: top})
 		if err != nil || len(rep.Units) == 0 {
 			x.t.Fatalf("received %d units, %v; want %d", len(units), err, manyHeld/top)
 		}
@@ -48,11 +49,11 @@ func (x *lost) takeMany(top int) (broker.Reader, []*broker.Unit) {
 }
 
 // settlingAll is the end of units that all get one verdict.
-func settlingAll(v broker.Verdict) func(*lost, broker.Reader, []*broker.Unit) error {
-	return func(x *lost, r broker.Reader, units []*broker.Unit) error {
-		var req broker.TurnRequest
+func settlingAll(v model.Verdict) func(*lost, model.Reader, []*model.Unit) error {
+	return func(x *lost, r model.Reader, units []*model.Unit) error {
+		var req model.TurnRequest
 		for _, u := range units {
-			req.Settle = append(req.Settle, broker.Settlement{Unit: u, Verdict: v, Reason: "Many"})
+			req.Settle = append(req.Settle, model.Settlement{Unit: u, Verdict: v, Reason: "Many"})
 		}
 		_, err := r.Turn(x.t.Context(), req)
 		return err
@@ -61,14 +62,14 @@ func settlingAll(v broker.Verdict) func(*lost, broker.Reader, []*broker.Unit) er
 
 // The ways in which a reader lets go of all that it holds, and how many messages are ready then.
 var lettingGo = map[string]struct {
-	end   func(*lost, broker.Reader, []*broker.Unit) error
+	end   func(*lost, model.Reader, []*model.Unit) error
 	ready int64
 }{
-	"commits":      {settlingAll(broker.VerdictCommit), 0},
-	"rolls back":   {settlingAll(broker.VerdictRollback), manyHeld},
-	"dead-letters": {settlingAll(broker.VerdictDeadLetter), 0},
-	"closes":       {func(x *lost, r broker.Reader, _ []*broker.Unit) error { return r.Close(x.t.Context()) }, manyHeld},
-	"dies": {func(x *lost, _ broker.Reader, _ []*broker.Unit) error {
+	"commits":      {settlingAll(model.VerdictCommit), 0},
+	"rolls back":   {settlingAll(model.VerdictRollback), manyHeld},
+	"dead-letters": {settlingAll(model.VerdictDeadLetter), 0},
+	"closes":       {func(x *lost, r model.Reader, _ []*model.Unit) error { return r.Close(x.t.Context()) }, manyHeld},
+	"dies": {func(x *lost, _ model.Reader, _ []*model.Unit) error {
 		x.clock.Add(60_001)
 		_, err := x.b.Maintain(x.t.Context())
 		return err

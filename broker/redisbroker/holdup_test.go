@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/maintain"
 	"parley/broker/redisbroker/internal/promote"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -167,12 +168,12 @@ func sendFrom(t *testing.T, b *Broker, from, to string) {
 	if _, err := b.Send(t.Context(), from, broker.Outgoing{}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := b.Receive(t.Context(), from, broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := b.Receive(t.Context(), from, model.ReceiveOptions{Max: 1, Top: 1})
 	if err != nil || len(got) != 1 {
 		t.Fatalf("received %v, %v", got, err)
 	}
-	send := broker.Effect{Kind: broker.EffectSendTo, Queue: to}
-	if _, err := b.Settle(t.Context(), from, got[0].Token, broker.Settlement{Unit: got[0].Unit, Effects: []broker.Effect{send}}); err != nil {
+	send := model.Effect{Kind: model.EffectSendTo, Queue: to}
+	if _, err := b.Settle(t.Context(), from, got[0].Token, model.Settlement{Unit: got[0].Unit, Effects: []model.Effect{send}}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -223,14 +224,14 @@ func TestTheHintOfASubQueueIsHeard(t *testing.T) {
 		if _, err := fx.b.Send(t.Context(), "q", broker.Outgoing{}); err != nil {
 			t.Fatal(err)
 		}
-		got, err := fx.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := fx.b.Receive(t.Context(), "q", model.ReceiveOptions{Max: 1, Top: 1})
 		if err != nil || len(got) != 1 {
 			t.Fatalf("received %v, %v", got, err)
 		}
-		if _, err := fx.b.Settle(t.Context(), "q", got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: broker.VerdictDeadLetter}); err != nil {
+		if _, err := fx.b.Settle(t.Context(), "q", got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: model.VerdictDeadLetter}); err != nil {
 			t.Fatal(err)
 		}
-		got, err = fx.b.Receive(t.Context(), "q/$DeadLetterQueue", broker.ReceiveOptions{Max: 1, Top: 1, Lock: time.Second})
+		got, err = fx.b.Receive(t.Context(), "q/$DeadLetterQueue", model.ReceiveOptions{Max: 1, Top: 1, Lock: time.Second})
 		if err != nil || len(got) != 1 {
 			t.Fatalf("received %v, %v", got, err)
 		}

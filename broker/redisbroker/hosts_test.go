@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -17,14 +18,14 @@ type published struct {
 	b *Broker
 }
 
-func (p published) publish(name string, ttl time.Duration, m ...broker.MonitorReport) {
+func (p published) publish(name string, ttl time.Duration, m ...model.MonitorReport) {
 	p.t.Helper()
-	if err := p.b.PublishHost(p.t.Context(), broker.HostReport{Name: name, Monitors: m}, ttl); err != nil {
+	if err := p.b.PublishHost(p.t.Context(), model.HostReport{Name: name, Monitors: m}, ttl); err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-func (p published) list() []broker.HostReport {
+func (p published) list() []model.HostReport {
 	p.t.Helper()
 	got, err := p.b.ListHosts(p.t.Context())
 	if err != nil {
@@ -33,7 +34,7 @@ func (p published) list() []broker.HostReport {
 	return got
 }
 
-func (p published) want(hosts ...broker.HostReport) {
+func (p published) want(hosts ...model.HostReport) {
 	p.t.Helper()
 	if diff := cmp.Diff(hosts, p.list()); diff != "" {
 		p.t.Errorf("hosts (-want +got):\n%s", diff)
@@ -67,12 +68,12 @@ func TestThePartialReadsOfHostsFindTheirMonitors(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer b.Close()
-		own := []broker.MonitorReport{{Queue: "a b", Plugin: "p"}, {Queue: "c", Plugin: "p"}, {Queue: "p", Plugin: "p"}}
-		published{t, b}.publish("one", time.Hour, append(own, broker.MonitorReport{Queue: "d", Plugin: "p 2"})...)
-		published{t, b}.publish("two", time.Hour, broker.MonitorReport{Queue: "e", Plugin: "pp"})
+		own := []model.MonitorReport{{Queue: "a b", Plugin: "p"}, {Queue: "c", Plugin: "p"}, {Queue: "p", Plugin: "p"}}
+		published{t, b}.publish("one", time.Hour, append(own, model.MonitorReport{Queue: "d", Plugin: "p 2"})...)
+		published{t, b}.publish("two", time.Hour, model.MonitorReport{Queue: "e", Plugin: "pp"})
 		ofPlugin, pluginErr := b.Fleet().HostsOfPlugin(t.Context(), "p")
 		ofQueues, queuesErr := b.hosts.OfQueues(t.Context(), []string{"p", "c", "a b", "none"})
-		want := []broker.HostReport{{Name: "one", Monitors: own}}
+		want := []model.HostReport{{Name: "one", Monitors: own}}
 		if diff := cmp.Diff(want, ofPlugin) + cmp.Diff(want, ofQueues); diff != "" || pluginErr != nil || queuesErr != nil {
 			t.Errorf("%v, %v (-want +got):\n%s", pluginErr, queuesErr, diff)
 		}
@@ -89,17 +90,17 @@ func TestHosts(t *testing.T) {
 	p := published{t, b}
 	p.want()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	orders := broker.MonitorReport{Queue: "orders", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, ReadersStarted: 1, LastActivated: at}
-	stock := broker.MonitorReport{Queue: "a|b stock", State: "INACTIVE", LastError: "x"}
+	orders := model.MonitorReport{Queue: "orders", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, ReadersStarted: 1, LastActivated: at}
+	stock := model.MonitorReport{Queue: "a|b stock", State: "INACTIVE", LastError: "x"}
 	p.publish("two:2", time.Hour, orders)
 	p.publish("one:1", time.Hour, orders, stock)
-	p.want(broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{stock, orders}}, broker.HostReport{Name: "two:2", Monitors: []broker.MonitorReport{orders}})
+	p.want(model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{stock, orders}}, model.HostReport{Name: "two:2", Monitors: []model.MonitorReport{orders}})
 
 	orders.State, orders.Running = "RECEIVES_OCCURRING", 3
 	p.publish("one:1", time.Hour, orders) // the other monitor stays
 	p.publish("two:2", time.Millisecond)
 	redistest.Eventually(t, "the silent host to expire", func() bool { return len(p.list()) == 1 })
-	p.want(broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{stock, orders}})
+	p.want(model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{stock, orders}})
 
 	p.publish("three:3", time.Hour, orders)
 	if names, err := b.conn.Redis().SMembers(t.Context(), b.conn.Keys().Key("hosts")).Result(); err != nil || len(names) != 2 {
@@ -111,7 +112,7 @@ func TestHosts(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.want(broker.HostReport{Name: "three:3", Monitors: []broker.MonitorReport{orders}})
+	p.want(model.HostReport{Name: "three:3", Monitors: []model.MonitorReport{orders}})
 }
 
 func TestAHostWithoutPluginsIsListedAndBlocksAnExport(t *testing.T) {
@@ -120,13 +121,13 @@ func TestAHostWithoutPluginsIsListedAndBlocksAnExport(t *testing.T) {
 	p.publish("api:1", time.Hour)
 	p.publish("crashed:2", time.Millisecond)
 	redistest.Eventually(t, "the silent host to expire", func() bool { return len(p.list()) < 2 })
-	p.want(broker.HostReport{Name: "api:1"})
+	p.want(model.HostReport{Name: "api:1"})
 	_, err := x.source.Export(t.Context(), io.Discard, nil)
 	x.want(err, broker.ErrQueueInUse, "api:1")
 
-	monitor := broker.MonitorReport{Queue: "q"}
+	monitor := model.MonitorReport{Queue: "q"}
 	p.publish("api:1", time.Hour, monitor)
-	p.want(broker.HostReport{Name: "api:1", Monitors: []broker.MonitorReport{monitor}})
+	p.want(model.HostReport{Name: "api:1", Monitors: []model.MonitorReport{monitor}})
 	x.ok(nil, x.source.ForgetHost(t.Context(), "api:1"))
 	p.want()
 }

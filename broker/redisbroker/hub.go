@@ -4,7 +4,7 @@ import (
 	"context"
 )
 
-// Wakes implements broker.Waker.
+// Wakes implements model.Waker.
 func (b *Broker) Wakes(ctx context.Context, wake func(queue string)) error {
 	return b.hub.Serve(ctx, wake)
 }

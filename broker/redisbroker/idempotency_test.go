@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -121,7 +122,7 @@ func TestAnIdempotencyKeyEndsWithItsWindow(t *testing.T) {
 	x.audit()
 	_, err := x.b.Snapshot(t.Context(), "dd")
 	x.ok(err)
-	opt.IdempotencyWindow = broker.MaxIdempotencyWindow + 1
+	opt.IdempotencyWindow = model.MaxIdempotencyWindow + 1
 	if _, err := x.b.SendWith(t.Context(), "q", opt, plainMessage("x")); !errors.Is(err, broker.ErrInvalid) {
 		t.Errorf("a window above the limit: %v", err)
 	}
@@ -162,9 +163,9 @@ func TestIdempotencyKeysAndTokensOnACluster(t *testing.T) {
 	wantReadyCount(t, b, "q", 1)
 	wantReadyCount(t, b, defs.Queues[2].Name, 1)
 
-	_, err = b.CreateAccessToken(t.Context(), broker.AccessToken{Name: "ci", SHA256: "aa"}, 0)
+	_, err = b.CreateAccessToken(t.Context(), model.AccessToken{Name: "ci", SHA256: "aa"}, 0)
 	must(t, err)
-	if set, err := b.AccessTokens(t.Context(), broker.AccessTokenSet{}); err != nil || len(set.Tokens) != 1 {
+	if set, err := b.AccessTokens(t.Context(), model.AccessTokenSet{}); err != nil || len(set.Tokens) != 1 {
 		t.Errorf("tokens: %+v, %v", set, err)
 	}
 	must(t, b.RecordChange(t.Context(), "q", "purge", "/v1/queues/q/purge"))

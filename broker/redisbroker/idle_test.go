@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -46,9 +47,9 @@ type woken struct {
 }
 
 // take opens a reader, which must be handed so many units.
-func (x *woken) take(queue string, units int) broker.Reader {
+func (x *woken) take(queue string, units int) model.Reader {
 	x.t.Helper()
-	r, err := x.b.OpenReader(x.t.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 4})
+	r, err := x.b.OpenReader(x.t.Context(), queue, model.ReaderOptions{Slots: 1, Limit: 4})
 	if err != nil {
 		x.t.Fatal(err)
 	}
@@ -59,7 +60,7 @@ func (x *woken) take(queue string, units int) broker.Reader {
 	return r
 }
 
-func (x *woken) close(r broker.Reader) {
+func (x *woken) close(r model.Reader) {
 	x.t.Helper()
 	if err := r.Close(x.t.Context()); err != nil {
 		x.t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestOldDialogsWithoutAnEndAreCounted(t *testing.T) {
@@ -16,7 +17,7 @@ func TestOldDialogsWithoutAnEndAreCounted(t *testing.T) {
 	}
 	begin(0)
 	begin(30 * 24 * time.Hour)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectSend, Conversation: begin(0), Message: broker.Outgoing{Body: []byte("x")}}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectSend, Conversation: begin(0), Message: broker.Outgoing{Body: []byte("x")}}})
 	for _, want := range []int{0, 2} { // the two initiators without a lifetime; the target has a waiting message
 		idle, err := x.b.idleDialogs(t.Context())
 		x.ok(err)

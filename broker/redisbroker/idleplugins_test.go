@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -22,7 +23,7 @@ func withTemplate(maxDelivery int) broker.Definitions {
 }
 
 func (n sharedNamespace) createPlugin(b *redisbroker.Broker, name string) error {
-	return b.TemplatePlugins().Create(n.t.Context(), broker.Deployment{Plugin: name}, broker.Deployment{Plugin: name, Own: &broker.OwnValues{Stamp: "1"}})
+	return b.TemplatePlugins().Create(n.t.Context(), model.Deployment{Plugin: name}, model.Deployment{Plugin: name, Own: &model.OwnValues{Stamp: "1"}})
 }
 
 func (n sharedNamespace) metaKey(queue string) string { return "{" + n.name + "/" + queue + "}:meta" }

@@ -3,10 +3,10 @@ package redisbroker
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/recovery"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 type (
@@ -41,11 +41,11 @@ func Wishes() []string { return server.Wishes() }
 // NamespaceInfo is the result of InspectNamespace.
 type NamespaceInfo struct {
 	Holds    []recovery.Hold // see InspectFence
-	Hosts    []broker.HostReport
+	Hosts    []model.HostReport
 	Settings map[string]string // see Broker.HostSettings
 
-	TemplatePlugins []broker.Deployment
-	Modules         []broker.ModuleReference
+	TemplatePlugins []model.Deployment
+	Modules         []model.ModuleReference
 	IdleDialogs     IdleDialogs
 }
 

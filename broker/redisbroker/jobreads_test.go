@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // The results together exceed the budget of one call several times.
@@ -24,8 +25,8 @@ func TestConcurrentReadsGetTheirOwnJobs(t *testing.T) {
 	for i := range jobs {
 		id := fmt.Sprintf("%04d", i)
 		x.send("jobs", 1, broker.Outgoing{MessageID: id})
-		result := broker.Effect{Kind: broker.EffectJobResult, Queue: "jobs", Value: resultOf(id)}
-		x.settle("jobs", x.receive("jobs", broker.ReceiveOptions{Max: 1}), broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{result}})
+		result := model.Effect{Kind: model.EffectJobResult, Queue: "jobs", Value: resultOf(id)}
+		x.settle("jobs", x.receive("jobs", model.ReceiveOptions{Max: 1}), model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{result}})
 	}
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()

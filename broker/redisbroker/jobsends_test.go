@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -19,8 +20,8 @@ func TestAJobQueueWithMaxSizeDeliversWhatItsJobsSend(t *testing.T) {
 		x.configure(target, func(*broker.QueueSettings) {})
 		for _, id := range []string{"first", "second"} {
 			x.send("shipping", 1, broker.Outgoing{})
-			send := broker.Effect{Kind: broker.EffectSendTo, Queue: target, Message: broker.Outgoing{MessageID: id}}
-			x.settle("shipping", x.receive("shipping", broker.ReceiveOptions{}), broker.Settlement{Effects: []broker.Effect{send}})
+			send := model.Effect{Kind: model.EffectSendTo, Queue: target, Message: broker.Outgoing{MessageID: id}}
+			x.settle("shipping", x.receive("shipping", model.ReceiveOptions{}), model.Settlement{Effects: []model.Effect{send}})
 		}
 		x.wantCounts(target, broker.Counts{Ready: 2})
 		x.wantOrder(target, "first", "second")

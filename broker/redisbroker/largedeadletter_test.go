@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestMaintenanceReadsNoDeadLetterForItsID(t *testing.T) {
 	const size = 100_000
 	x := newRig(t, metered)
 	x.send("q", 1, broker.Outgoing{Body: make([]byte, size)})
-	got, err := x.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 1})
+	got, err := x.b.Receive(t.Context(), "q", model.ReceiveOptions{Max: 1})
 	x.ok(err)
-	_, err = x.b.Settle(t.Context(), "q", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+	_, err = x.b.Settle(t.Context(), "q", got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 	x.ok(err)
 	x.ok(x.server().Del(t.Context(), "meter").Err())
 	_, err = x.b.Sweep(t.Context(), []string{"q"})

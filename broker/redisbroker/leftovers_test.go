@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -13,12 +14,12 @@ import (
 // leaving is a way in which a message that failed before leaves its queue for good.
 type leaving struct {
 	name string
-	do   func(t *testing.T, fx *fixture, d *broker.Delivery)
+	do   func(t *testing.T, fx *fixture, d *model.Delivery)
 }
 
 // settling is the leaving by a settlement of the token.
-func settling(name string, s broker.Settlement) leaving {
-	return leaving{name, func(t *testing.T, fx *fixture, d *broker.Delivery) {
+func settling(name string, s model.Settlement) leaving {
+	return leaving{name, func(t *testing.T, fx *fixture, d *model.Delivery) {
 		s.Unit = d.Unit
 		if _, err := fx.b.Settle(t.Context(), "q", d.Token, s); err != nil {
 			t.Fatal(err)
@@ -27,33 +28,33 @@ func settling(name string, s broker.Settlement) leaving {
 }
 
 var (
-	buried  = broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "R"}
-	failed  = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: "no", Pause: -1}
-	release = broker.Settlement{Verdict: broker.VerdictRelease}
+	buried  = model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "R"}
+	failed  = model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: "no", Pause: -1}
+	release = model.Settlement{Verdict: model.VerdictRelease}
 )
 
 var leavings = []leaving{
-	settling("completed", broker.Settlement{}),
+	settling("completed", model.Settlement{}),
 	settling("dead-lettered", buried),
-	settling("dead-lettered in its commit", broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Reason: "R"}}}),
+	settling("dead-lettered in its commit", model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Reason: "R"}}}),
 	settling("failed too often", failed),
-	{"its lock ended too often", func(t *testing.T, fx *fixture, _ *broker.Delivery) { fx.pass(t, 2*time.Minute) }},
-	{"purged", func(t *testing.T, fx *fixture, d *broker.Delivery) {
+	{"its lock ended too often", func(t *testing.T, fx *fixture, _ *model.Delivery) { fx.pass(t, 2*time.Minute) }},
+	{"purged", func(t *testing.T, fx *fixture, d *model.Delivery) {
 		settling("", release).do(t, fx, d)
 		if _, err := fx.b.Purge(t.Context(), "q"); err != nil {
 			t.Fatal(err)
 		}
 	}},
-	{"taken out by hand", func(t *testing.T, fx *fixture, d *broker.Delivery) {
+	{"taken out by hand", func(t *testing.T, fx *fixture, d *model.Delivery) {
 		settling("", release).do(t, fx, d)
 		if err := fx.b.DeadLetterMessage(t.Context(), "q", d.Unit.Messages[0].SequenceNumber, "R", ""); err != nil {
 			t.Fatal(err)
 		}
 	}},
-	{"its conversation ended", func(t *testing.T, fx *fixture, d *broker.Delivery) {
+	{"its conversation ended", func(t *testing.T, fx *fixture, d *model.Delivery) {
 		settling("", release).do(t, fx, d)
 		if h := d.Unit.Messages[0].Conversation; h != "" {
-			if err := fx.b.End(t.Context(), h, broker.Ending{}, 0); err != nil {
+			if err := fx.b.End(t.Context(), h, model.Ending{}, 0); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -70,9 +71,9 @@ func (fx *fixture) pass(t *testing.T, d time.Duration) {
 }
 
 // receiveOne receives one message of path under a token; nil when there is none.
-func receiveOne(t *testing.T, b *Broker, path string) *broker.Delivery {
+func receiveOne(t *testing.T, b *Broker, path string) *model.Delivery {
 	t.Helper()
-	d, err := b.Receive(t.Context(), path, broker.ReceiveOptions{Max: 1})
+	d, err := b.Receive(t.Context(), path, model.ReceiveOptions{Max: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,10 +109,10 @@ func (fx *fixture) leave(t *testing.T, kind string, way leaving) {
 	settling("", failed).do(t, fx, receiveOne(t, fx.b, "q"))
 	way.do(t, fx, receiveOne(t, fx.b, "q"))
 	for d := receiveOne(t, fx.b, "q"); d != nil; d = receiveOne(t, fx.b, "q") {
-		settling("", broker.Settlement{}).do(t, fx, d)
+		settling("", model.Settlement{}).do(t, fx, d)
 	}
 	if d := receiveOne(t, fx.b, "q/$DeadLetterQueue"); d != nil {
-		for _, s := range []broker.Settlement{failed, release} {
+		for _, s := range []model.Settlement{failed, release} {
 			s.Unit = d.Unit
 			if _, err := fx.b.Settle(t.Context(), "q/$DeadLetterQueue", d.Token, s); err != nil {
 				t.Fatal(err)
@@ -124,7 +125,7 @@ func (fx *fixture) leave(t *testing.T, kind string, way leaving) {
 		if _, err := fx.b.Resubmit(t.Context(), "q", d.Unit.Messages[0].SequenceNumber); err != nil {
 			t.Fatal(err)
 		}
-		settling("", broker.Settlement{}).do(t, fx, receiveOne(t, fx.b, "q"))
+		settling("", model.Settlement{}).do(t, fx, receiveOne(t, fx.b, "q"))
 	}
 	wantNothingLeft(t, fx.b, "q")
 }

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -47,7 +48,7 @@ func (x *lost) send(session string, bodies ...string) {
 
 func (x *lost) reader() *turn.Reader {
 	x.t.Helper()
-	r, err := x.b.OpenReader(x.t.Context(), "q", broker.ReaderOptions{Slots: 1, Limit: 100, Lease: 10 * time.Second})
+	r, err := x.b.OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 1, Limit: 100, Lease: 10 * time.Second})
 	if err != nil {
 		x.t.Fatal(err)
 	}
@@ -55,7 +56,7 @@ func (x *lost) reader() *turn.Reader {
 }
 
 // take is a turn that settles nothing and must hand out the message with that body.
-func (x *lost) take(r *turn.Reader, body string) *broker.Unit {
+func (x *lost) take(r *turn.Reader, body string) *model.Unit {
 	x.t.Helper()
 	rep, err := r.Turn(x.t.Context(), oneSlot())
 	if err != nil || len(rep.Units) != 1 || string(rep.Units[0].Messages[0].Body) != body {
@@ -65,13 +66,13 @@ func (x *lost) take(r *turn.Reader, body string) *broker.Unit {
 }
 
 // commit settles a unit that says in the queue did what was done, and returns what the same turn hands out.
-func (x *lost) commit(r *turn.Reader, u *broker.Unit, effect bool) ([]*broker.Unit, error) {
+func (x *lost) commit(r *turn.Reader, u *model.Unit, effect bool) ([]*model.Unit, error) {
 	req := oneSlot()
-	s := broker.Settlement{Unit: u, Verdict: broker.VerdictCommit}
+	s := model.Settlement{Unit: u, Verdict: model.VerdictCommit}
 	if effect {
-		s.Effects = []broker.Effect{{Kind: broker.EffectSendTo, Queue: "did", Message: broker.Outgoing{Body: u.Messages[0].Body}}}
+		s.Effects = []model.Effect{{Kind: model.EffectSendTo, Queue: "did", Message: broker.Outgoing{Body: u.Messages[0].Body}}}
 	}
-	req.Settle = []broker.Settlement{s}
+	req.Settle = []model.Settlement{s}
 	rep, err := r.Turn(x.t.Context(), req)
 	if err == nil {
 		err = rep.Results[0].Err
@@ -101,7 +102,7 @@ func (x *lost) rest() []string {
 }
 
 // drain commits units and what their commits hand out, and fails when one was counted.
-func (x *lost) drain(r *turn.Reader, units []*broker.Unit) (got []string) {
+func (x *lost) drain(r *turn.Reader, units []*model.Unit) (got []string) {
 	x.t.Helper()
 	for len(units) > 0 {
 		m := &units[0].Messages[0]
@@ -148,26 +149,26 @@ func (x *lost) clean() {
 }
 
 // The ways in which a reader meets the server again that has lost what it knows.
-var meetings = map[string]func(x *lost, r *turn.Reader, u *broker.Unit) error{
-	"by a turn": func(x *lost, r *turn.Reader, u *broker.Unit) error {
+var meetings = map[string]func(x *lost, r *turn.Reader, u *model.Unit) error{
+	"by a turn": func(x *lost, r *turn.Reader, u *model.Unit) error {
 		_, err := x.commit(r, u, false)
 		return err
 	},
-	"by a turn with effects": func(x *lost, r *turn.Reader, u *broker.Unit) error {
+	"by a turn with effects": func(x *lost, r *turn.Reader, u *model.Unit) error {
 		_, err := x.commit(r, u, true)
 		return err
 	},
-	"by a call whose reply was lost": func(x *lost, r *turn.Reader, u *broker.Unit) error {
+	"by a call whose reply was lost": func(x *lost, r *turn.Reader, u *model.Unit) error {
 		x.wire.loseReply(0, 1)
 		_, err := x.commit(r, u, true)
 		return err
 	},
-	"by a call that was lost": func(x *lost, r *turn.Reader, u *broker.Unit) error {
+	"by a call that was lost": func(x *lost, r *turn.Reader, u *model.Unit) error {
 		x.wire.loseCall(0, 1)
 		_, err := x.commit(r, u, true)
 		return err
 	},
-	"by renew": func(x *lost, r *turn.Reader, _ *broker.Unit) error { return r.Renew(x.t.Context()) },
+	"by renew": func(x *lost, r *turn.Reader, _ *model.Unit) error { return r.Renew(x.t.Context()) },
 }
 
 // TestLostCommitOfSession loses a commit and the hand-over that went with it.

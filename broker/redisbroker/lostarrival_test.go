@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -25,9 +26,9 @@ var moves = []move{
 	{"dead letter", "adopt", "settle", func(t *testing.T, b *Broker) {
 		_, err := b.Send(t.Context(), "home", broker.Outgoing{MessageID: "m0", Body: []byte("m0")})
 		must(t, err)
-		got, err := b.Receive(t.Context(), "home", broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := b.Receive(t.Context(), "home", model.ReceiveOptions{Max: 1, Top: 1})
 		must(t, err)
-		_, err = b.Settle(t.Context(), "home", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+		_, err = b.Settle(t.Context(), "home", got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 		must(t, err)
 	}},
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // A fan-out reads a waiting message, and then stores its copies. If Redis loses it in between, the next send gets its number.
@@ -12,7 +13,7 @@ func TestAFanOutOfALostMessageTakesNoOther(t *testing.T) {
 	t.Parallel()
 	x := newLost(t)
 	topic, subscription := broker.DefaultTopic("t"), broker.DefaultSubscription("t", "s")
-	topic.Topic.FilterDialect = broker.DialectAzure
+	topic.Topic.FilterDialect = model.DialectAzure
 	subscription.Subscription.Rules[0].SQL = "sys.SequenceNumber > 0" // so a send waits at the topic first
 	applyDefinitions(t, x.b, broker.Definitions{Queues: []broker.QueueSettings{topic, subscription}})
 	beforeSends, hasLost := x.s.Written(t), false

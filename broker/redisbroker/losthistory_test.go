@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
+	"parley/internal/model"
 )
 
 // history is what the server has after some step, as far as this test has to know it.
@@ -49,7 +49,7 @@ func (x *losses) remember() {
 }
 
 // checkCount wants what failed to be counted, and nothing else. Readers that die here hold nothing (leave), so no death is counted.
-func (x *losses) checkCount(u *broker.Unit) {
+func (x *losses) checkCount(u *model.Unit) {
 	x.t.Helper()
 	if got, want := u.Messages[0].DeliveryCount, x.now.counts[bodyOf(u)]; got < want || got > want+x.again[bodyOf(u)] {
 		x.t.Errorf("%s counts %d failures; it had %d", bodyOf(u), got, want)
@@ -84,13 +84,13 @@ func (x *losses) finish() {
 
 func (x *losses) workOff(queue string) {
 	x.t.Helper()
-	o, err := x.b.OpenReader(x.t.Context(), queue, broker.ReaderOptions{Slots: 3, Limit: 100, Lease: 10 * time.Second})
+	o, err := x.b.OpenReader(x.t.Context(), queue, model.ReaderOptions{Slots: 3, Limit: 100, Lease: 10 * time.Second})
 	if err != nil {
 		x.t.Fatal(err)
 	}
 	w := &worker{queue: queue, r: o.(*turn.Reader)}
 	for {
-		req := broker.TurnRequest{Top: 1, Free: []int{0, 1, 2}, Empty: 3}
+		req := model.TurnRequest{Top: 1, Free: []int{0, 1, 2}, Empty: 3}
 		for _, u := range w.units {
 			req.Settle = append(req.Settle, commitNoted(u))
 		}

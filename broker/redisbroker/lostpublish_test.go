@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -41,8 +42,8 @@ func TestALostPublishIsOnlyADelay(t *testing.T) {
 	x.do(t, "ACL", "SETUSER", "default", "-publish")
 	digest, err := b.StoreModule(ctx, []byte("module"))
 	x.ok(err)
-	before := broker.Deployment{Plugin: "my shop"}
-	_, err = b.ChangeDeployment(ctx, before, before.Deploy(broker.DeployedVersion{Digest: digest}))
+	before := model.Deployment{Plugin: "my shop"}
+	_, err = b.ChangeDeployment(ctx, before, before.Deploy(model.DeployedVersion{Digest: digest}))
 	x.ok(err)
 	await("plugin_deployed")
 	await("plugin my shop")

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 // loseRemoval prunes defs, whose queue work has a message. After the first of its keys are deleted, the catalog alone goes back,
@@ -30,7 +31,7 @@ func (n sharedNamespace) loseRemoval(defs broker.Definitions, reply string) erro
 	n.check(err)
 	rest := broker.Definitions{Origin: broker.Origin{Source: "file", Prune: true, Purge: map[string]broker.PurgePlan{}}, Queues: defs.Queues[:1]}
 	for _, q := range defs.Queues[1:] {
-		rest.Origin.Purge[q.Name] = broker.PurgePlan{Path: q.Name, Last: broker.AnyNumber}
+		rest.Origin.Purge[q.Name] = broker.PurgePlan{Path: q.Name, Last: model.AnyNumber}
 	}
 	_, err = b.Apply(n.t.Context(), rest, false)
 	return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -117,7 +118,7 @@ func (x *rig) idleWaiters(n int) <-chan broker.Job {
 	seen := make(chan broker.Job, 10*n)
 	for _, id := range numbered(n) {
 		waiters.Go(func() { _ = x.b.WatchJob(ctx, "q", id, "", func(j broker.Job) bool { seen <- j; return true }) })
-		waiters.Go(func() { _, _ = x.b.JobOutput(ctx, broker.JobOutputRead{Queue: "q", ID: id, Wait: time.Hour}) })
+		waiters.Go(func() { _, _ = x.b.JobOutput(ctx, model.JobOutputRead{Queue: "q", ID: id, Wait: time.Hour}) })
 		<-seen
 	}
 	return seen
@@ -137,7 +138,7 @@ func TestIdleWaitersShareOnePoll(t *testing.T) {
 		}
 	}
 	x.ok(x.server().HDel(t.Context(), x.b.conn.Keys().Prefix("q")+"meta", "jobwatch").Err()) // so nothing is published
-	x.receive("q", broker.ReceiveOptions{})
+	x.receive("q", model.ReceiveOptions{})
 	if job := <-seen; job.ID != "0" || job.Status != broker.JobRunning {
 		t.Errorf("a waiter saw %+v", job)
 	}

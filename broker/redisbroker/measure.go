@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-// Measure implements broker.Meter.
-func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
+// Measure implements model.Meter.
+func (b *Broker) Measure(ctx context.Context) (m model.Measures, err error) {
 	masters := make(chan map[string]bool, 1)
 	go func() { masters <- b.conn.Masters(ctx) }() // a dead master can use up the time of the other calls
 	var errs [5]error
@@ -25,8 +25,8 @@ func (b *Broker) Measure(ctx context.Context) (m broker.Measures, err error) {
 }
 
 // addConsumers reads the reports of hosts and workers only for queues with messages, because they are large.
-func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures) error {
-	waiting := map[string]*broker.QueueMeasures{}
+func (b *Broker) addConsumers(ctx context.Context, queues []model.QueueMeasures) error {
+	waiting := map[string]*model.QueueMeasures{}
 	for i := range queues {
 		if q := &queues[i]; q.Counts.Ready+q.Counts.Locked+q.Counts.Retrying > 0 || !q.ExpiredAt.IsZero() {
 			waiting[q.Name] = q
@@ -51,14 +51,14 @@ func (b *Broker) addConsumers(ctx context.Context, queues []broker.QueueMeasures
 	return errors.Join(err, workersErr)
 }
 
-// ObserveScripts implements broker.Meter.
+// ObserveScripts implements model.Meter.
 func (b *Broker) ObserveScripts(f func(script string, took time.Duration)) { b.conn.ObserveScripts(f) }
 
 // ObserveReaped calls f with each attempt whose expired lock is found by a call other than Maintain, such as a receive.
 // It replaces the previous f, which must not block.
-func (b *Broker) ObserveReaped(f func(*broker.DeadAttempt)) { b.promoter.Reaped.Store(&f) }
+func (b *Broker) ObserveReaped(f func(*model.DeadAttempt)) { b.promoter.Reaped.Store(&f) }
 
 // Locked returns the deliveries of those lock tokens that still hold a message, without bodies or LockedUntil.
-func (b *Broker) Locked(ctx context.Context, path string, tokens []string) ([]broker.Delivery, error) {
+func (b *Broker) Locked(ctx context.Context, path string, tokens []string) ([]model.Delivery, error) {
 	return b.receiver.Locked(ctx, path, tokens)
 }

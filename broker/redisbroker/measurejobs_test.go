@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -25,18 +26,18 @@ func TestMeasureCountsTheJobsOfJobQueuesOnly(t *testing.T) {
 	reports := broker.DefaultQueue("reports", false)
 	reports.Jobs, reports.OnDeadLetter = broker.DefaultJobs(), "park"
 	ok(b.Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{reports, broker.DefaultQueue("plain", false)}}, false))
-	const commit, dead = broker.VerdictCommit, broker.VerdictDeadLetter
-	for _, verdict := range []broker.Verdict{commit, commit, commit, commit, dead, dead, dead} {
+	const commit, dead = model.VerdictCommit, model.VerdictDeadLetter
+	for _, verdict := range []model.Verdict{commit, commit, commit, commit, dead, dead, dead} {
 		ok(b.Send(ctx, "reports", broker.Outgoing{}))
-		got, err := b.Receive(ctx, "reports", broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := b.Receive(ctx, "reports", model.ReceiveOptions{Max: 1, Top: 1})
 		ok(got, err)
-		ok(b.Settle(ctx, "reports", got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: verdict, Reason: "Bad"}))
+		ok(b.Settle(ctx, "reports", got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: verdict, Reason: "Bad"}))
 	}
 	for _, m := range []broker.Outgoing{{MessageID: "a"}, {}, {}, {Delay: time.Hour}, {Delay: time.Hour}} {
 		ok(b.Send(ctx, "reports", m))
 	}
 	ok(b.CancelJob(ctx, "reports", "a", ""))
-	ok(b.Receive(ctx, "reports", broker.ReceiveOptions{Max: 1, Top: 1}))
+	ok(b.Receive(ctx, "reports", model.ReceiveOptions{Max: 1, Top: 1}))
 
 	m, err := b.Measure(ctx)
 	ok(m, err)

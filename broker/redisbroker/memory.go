@@ -3,16 +3,16 @@ package redisbroker
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/activitylog"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/internal/model"
 )
 
 // SnapshotsOnly returns the masters that have snapshots, and neither an append-only file nor a replica. It is part of Parley's implementation.
 func (b *Broker) SnapshotsOnly(ctx context.Context) []string { return b.conn.SnapshotsOnly(ctx) }
 
 // ServerMemory returns the memory of the server, or of each master of a Cluster. One that does not report it is omitted.
-func (b *Broker) ServerMemory(ctx context.Context) ([]broker.ServerMemory, error) {
+func (b *Broker) ServerMemory(ctx context.Context) ([]model.ServerMemory, error) {
 	return b.conn.Memory(ctx)
 }
 
@@ -23,9 +23,9 @@ func (b *Broker) ServerOf(ctx context.Context, queue string) string {
 
 // QueueMemory estimates the memory of every queue. It scans the names of all keys, and reads only samples. Unreadable ones are omitted and reported
 // in the error.
-func (b *Broker) QueueMemory(ctx context.Context) ([]broker.QueueMemory, error) {
+func (b *Broker) QueueMemory(ctx context.Context) ([]model.QueueMemory, error) {
 	queues, err := b.queues.Usage(ctx, inspect.ThoroughSample)
-	var all []broker.QueueMemory
+	var all []model.QueueMemory
 	for i := range queues {
 		all = append(all, queues[i].QueueMemory)
 	}

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-func (x *rig) memory(queue string) broker.QueueMemory {
+func (x *rig) memory(queue string) model.QueueMemory {
 	all, err := x.b.QueueMemory(x.t.Context())
 	x.ok(err)
-	return all[slices.IndexFunc(all, func(m broker.QueueMemory) bool { return m.Queue == queue })]
+	return all[slices.IndexFunc(all, func(m model.QueueMemory) bool { return m.Queue == queue })]
 }
 
 func TestQueueMemoryCountsEveryKey(t *testing.T) {

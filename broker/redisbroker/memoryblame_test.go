@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/internal/model"
 )
 
 // newRigWithPlugin has the plugin t-a of a template, beside those queues.
@@ -17,13 +18,13 @@ func newRigWithPlugin(t *testing.T, queues ...broker.QueueSettings) *rig {
 	x, own := newRig(t, nil), broker.DefaultQueue("", false)
 	own.MaxSize = 1 << 20
 	applyDefinitions(t, x.b, broker.Definitions{Queues: queues, PluginTemplates: []broker.PluginTemplate{{Name: "t-*", MaxPlugins: 1, ModuleBytes: 1, Queue: own}}})
-	x.ok(x.b.TemplatePlugins().Create(t.Context(), broker.Deployment{Plugin: "t-a"}, broker.Deployment{Plugin: "t-a", Own: &broker.OwnValues{Stamp: "1"}}))
+	x.ok(x.b.TemplatePlugins().Create(t.Context(), model.Deployment{Plugin: "t-a"}, model.Deployment{Plugin: "t-a", Own: &model.OwnValues{Stamp: "1"}}))
 	return x
 }
 
 // settleNext settles up to that many messages of a queue, each as the function says.
-func (x *rig) settleNext(queue string, count int, settlement func(m *broker.Message) broker.Settlement) (settled int) {
-	got, err := x.b.Receive(x.t.Context(), queue, broker.ReceiveOptions{Max: count, Top: 1})
+func (x *rig) settleNext(queue string, count int, settlement func(m *broker.Message) model.Settlement) (settled int) {
+	got, err := x.b.Receive(x.t.Context(), queue, model.ReceiveOptions{Max: count, Top: 1})
 	x.ok(err)
 	for _, d := range got {
 		s := settlement(&d.Unit.Messages[0])
@@ -58,9 +59,9 @@ func TestLargeMessagesAmongManySmallOnesAreAttributed(t *testing.T) {
 			}
 			_, err := x.b.Send(t.Context(), "t-a", make([]broker.Outgoing, large)...)
 			x.ok(err)
-			x.settleNext("t-a", large, func(*broker.Message) broker.Settlement {
-				send := broker.Effect{Kind: broker.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: make([]byte, size), Delay: c.delay}}
-				return broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{send}}
+			x.settleNext("t-a", large, func(*broker.Message) model.Settlement {
+				send := model.Effect{Kind: model.EffectSendTo, Queue: "shared", Message: broker.Outgoing{Body: make([]byte, size), Delay: c.delay}}
+				return model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{send}}
 			})
 			usage := x.usageOf("shared")
 			if got := usage.BySender["t-a"]; got < large*size*4/5 || got > large*size*5/4 || usage.Backlog+usage.DeadLetters < got {
@@ -111,11 +112,11 @@ func TestQueueMemoryCountsTheNodesThatDeferredMessagesKeep(t *testing.T) {
 		}
 	}
 	check("with all messages")
-	deferSome := func(m *broker.Message) broker.Settlement {
+	deferSome := func(m *broker.Message) model.Settlement {
 		if m.Type == "later" {
-			return broker.Settlement{Verdict: broker.VerdictDefer}
+			return model.Settlement{Verdict: model.VerdictDefer}
 		}
-		return broker.Settlement{Verdict: broker.VerdictCommit}
+		return model.Settlement{Verdict: model.VerdictCommit}
 	}
 	for x.settleNext("q", 100, deferSome) > 0 {
 	}

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/internal/model"
 )
 
 func TestMemoryIsAttributedToThePluginsThatCausedIt(t *testing.T) {
@@ -18,10 +19,10 @@ func TestMemoryIsAttributedToThePluginsThatCausedIt(t *testing.T) {
 		Queues:          []broker.QueueSettings{broker.DefaultQueue("results", false), broker.DefaultQueue("carts", false), unique, flows},
 		PluginTemplates: []broker.PluginTemplate{{Name: "t-*", MaxPlugins: 2, ModuleBytes: 1, Queue: own}},
 	})
-	commit := func(queue string, effects ...broker.Effect) {
-		got, err := x.b.Receive(t.Context(), queue, broker.ReceiveOptions{Max: 1, Top: 1})
+	commit := func(queue string, effects ...model.Effect) {
+		got, err := x.b.Receive(t.Context(), queue, model.ReceiveOptions{Max: 1, Top: 1})
 		x.ok(err)
-		_, err = x.b.Settle(t.Context(), queue, got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: broker.VerdictCommit, Effects: effects})
+		_, err = x.b.Settle(t.Context(), queue, got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: model.VerdictCommit, Effects: effects})
 		x.ok(err)
 	}
 	send := func(plugin, queue string, count, size int) {
@@ -32,11 +33,11 @@ func TestMemoryIsAttributedToThePluginsThatCausedIt(t *testing.T) {
 			if queue == "carts" {
 				out.SessionID = out.MessageID
 			}
-			commit(plugin, broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: out})
+			commit(plugin, model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: out})
 		}
 	}
 	for _, name := range []string{"t-good", "t-bad"} {
-		x.ok(x.b.TemplatePlugins().Create(t.Context(), broker.Deployment{Plugin: name}, broker.Deployment{Plugin: name, Own: &broker.OwnValues{Stamp: "1"}}))
+		x.ok(x.b.TemplatePlugins().Create(t.Context(), model.Deployment{Plugin: name}, model.Deployment{Plugin: name, Own: &model.OwnValues{Stamp: "1"}}))
 	}
 	send("t-good", "results", 12, 200_000) // more than one sample may read
 	send("t-bad", "results", 48, 200_000)
@@ -44,13 +45,13 @@ func TestMemoryIsAttributedToThePluginsThatCausedIt(t *testing.T) {
 		send("t-bad", queue, 10, 0)
 	}
 	page := make([]byte, 10_000)
-	workflows, err := x.b.Receive(t.Context(), "flows", broker.ReceiveOptions{Max: 10, Top: 1})
+	workflows, err := x.b.Receive(t.Context(), "flows", model.ReceiveOptions{Max: 10, Top: 1})
 	x.ok(err)
 	for _, d := range workflows {
 		commit("unique")
-		commit("carts", broker.Effect{Kind: broker.EffectPutState, Key: "cart", Value: page})
-		waits := broker.Effect{Kind: broker.EffectJournal, Queue: "flows", Journal: &broker.JournalCommit{Page: page, Pages: 1, Bytes: len(page), Position: "a", WaitsFor: "a signal"}}
-		_, err = x.b.Settle(t.Context(), "flows", d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{waits}})
+		commit("carts", model.Effect{Kind: model.EffectPutState, Key: "cart", Value: page})
+		waits := model.Effect{Kind: model.EffectJournal, Queue: "flows", Journal: &model.JournalCommit{Page: page, Pages: 1, Bytes: len(page), Position: "a", WaitsFor: "a signal"}}
+		_, err = x.b.Settle(t.Context(), "flows", d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit, Effects: []model.Effect{waits}})
 		x.ok(err)
 	}
 	all, err := x.b.queues.Usage(t.Context(), inspect.QuickSample)

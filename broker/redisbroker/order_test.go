@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -67,14 +68,14 @@ func TestForwardingWaitsForTheLockedMessageOfASession(t *testing.T) {
 	tier.Slow(t)
 	x := newRig(t, nil)
 	x.send("q", 1500, broker.Outgoing{SessionID: "s"})
-	locked := x.receive("q", broker.ReceiveOptions{})
+	locked := x.receive("q", model.ReceiveOptions{})
 	x.configure("q", forwardToOut)
 	x.send("q", 1, broker.Outgoing{MessageID: "last", SessionID: "s"})
 	x.send("q", 1, broker.Outgoing{MessageID: "other", SessionID: "t"})
 	x.after(time.Second)
 	x.wantOrder("out", "other")
 	x.wantBlocked("q", "forwarding", "locked")
-	x.settle("q", locked, broker.Settlement{Verdict: broker.VerdictRelease})
+	x.settle("q", locked, model.Settlement{Verdict: model.VerdictRelease})
 	x.after(time.Second)
 	x.wantOrder("out", append(numbered(1500), "last")...)
 	x.wantResumed("q", "forwarding")
@@ -91,7 +92,7 @@ func (x *rig) topic(quota int) (small, large string) {
 func TestADirectSendFollowsAPendingFanOut(t *testing.T) {
 	x := newRig(t, nil)
 	_, sub := x.topic(0)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "t", Message: broker.Outgoing{MessageID: "first", SessionID: "s"}}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectSendTo, Queue: "t", Message: broker.Outgoing{MessageID: "first", SessionID: "s"}}})
 	x.send("t", 1, broker.Outgoing{MessageID: "second", SessionID: "s"})
 	x.info(sub)
 	x.wantOrder(sub, "first", "second")
@@ -107,7 +108,7 @@ func TestPurgeAfterEndKeepsTheCounters(t *testing.T) {
 			if group != "" {
 				x.ok(x.b.Move(t.Context(), e.FarHandle, group, 0))
 			}
-			x.ok(x.b.End(t.Context(), e.FarHandle, broker.Ending{}, 0))
+			x.ok(x.b.End(t.Context(), e.FarHandle, model.Ending{}, 0))
 			_, err := x.b.Purge(t.Context(), "to")
 			x.ok(err)
 			x.wantOrder("to")
@@ -123,12 +124,12 @@ func TestBackoffOfALargeUnitKeepsTheCounters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x := newRig(t, nil)
 			e := x.dialog(1100)
-			x.drain("to", 1, 1100, func(*broker.Unit) broker.Settlement {
-				return broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Second}
+			x.drain("to", 1, 1100, func(*model.Unit) model.Settlement {
+				return model.Settlement{Verdict: model.VerdictRollback, Pause: time.Second}
 			})
 			x.wantCounts("to", broker.Counts{Retrying: 1100})
 			if ready == 0 {
-				x.ok(x.b.End(t.Context(), e.FarHandle, broker.Ending{}, 0))
+				x.ok(x.b.End(t.Context(), e.FarHandle, model.Ending{}, 0))
 			}
 			x.after(time.Second)
 			x.wantCounts("to", broker.Counts{Ready: ready})
@@ -140,9 +141,9 @@ func TestBackoffOfALargeUnitKeepsTheCounters(t *testing.T) {
 func TestBackoffBehindAReleasedMessageKeepsTheCounters(t *testing.T) {
 	x := newRig(t, nil)
 	x.send("q", 2, broker.Outgoing{SessionID: "s"})
-	got := x.receive("q", broker.ReceiveOptions{Top: 2})
-	x.settle("q", got[:1], broker.Settlement{Verdict: broker.VerdictRelease})
-	x.settle("q", got[1:], broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Second})
+	got := x.receive("q", model.ReceiveOptions{Top: 2})
+	x.settle("q", got[:1], model.Settlement{Verdict: model.VerdictRelease})
+	x.settle("q", got[1:], model.Settlement{Verdict: model.VerdictRollback, Pause: time.Second})
 	x.after(time.Second)
 	x.wantCounts("q", broker.Counts{Ready: 2})
 }
@@ -165,7 +166,7 @@ func TestCopiesOfAMessageWithoutAnIDAreNoDuplicates(t *testing.T) {
 		"directly":     {send("t", broker.Outgoing{}), 2},
 		"delayed":      {send("t", broker.Outgoing{Delay: time.Second}), 2},
 		"forwarded":    {send("q", broker.Outgoing{}), 2},
-		"by a handler": {func() { x.commitEffects([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "t"}}) }, 2},
+		"by a handler": {func() { x.commitEffects([]model.Effect{{Kind: model.EffectSendTo, Queue: "t"}}) }, 2},
 		"with an id":   {send("t", broker.Outgoing{MessageID: "m"}), 1},
 	} {
 		c.send()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -43,7 +44,7 @@ func TestAnOutageLongerThanTheLeaseIsNotCharged(t *testing.T) {
 			defineQueues(t, fx.b, 0, "q")
 			peer := fx.open(t)
 			heartbeat := func(b *Broker, name string) error {
-				return b.PublishHost(t.Context(), broker.HostReport{Name: name, Monitors: []broker.MonitorReport{{Queue: "q"}}}, shortLease)
+				return b.PublishHost(t.Context(), model.HostReport{Name: name, Monitors: []model.MonitorReport{{Queue: "q"}}}, shortLease)
 			}
 			must(t, heartbeat(fx.b, "holder"))
 			holdOne(t, fx.b, shortLease)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestARefundReturnsExactlyTheUnitsTokens(t *testing.T) {
@@ -22,13 +23,13 @@ func TestARefundReturnsExactlyTheUnitsTokens(t *testing.T) {
 			stopped := postponement(time.Second, 0)
 			stopped.Refund = true
 			for range 3 {
-				x.wantAttempt("q", 2, broker.Settlement{Verdict: broker.VerdictRelease, Refund: true}, broker.Released)
-				x.wantAttempt("q", 2, stopped, broker.Postponed)
+				x.wantAttempt("q", 2, model.Settlement{Verdict: model.VerdictRelease, Refund: true}, model.Released)
+				x.wantAttempt("q", 2, stopped, model.Postponed)
 				x.after(2 * time.Second)
 				x.audit()
 			}
-			x.wantAttempt("q", 1, broker.Settlement{}, broker.Committed)
-			x.wantAttempt("q", 1, broker.Settlement{Verdict: broker.VerdictRelease}, broker.Released)
+			x.wantAttempt("q", 1, model.Settlement{}, model.Committed)
+			x.wantAttempt("q", 1, model.Settlement{Verdict: model.VerdictRelease}, model.Released)
 			x.wantNothingReady("q")
 			if q := x.info("q"); q.NextToken.Sub(q.At) < 23*time.Hour {
 				t.Errorf("at %v the next token comes at %v", q.At, q.NextToken)
@@ -44,10 +45,10 @@ func TestAResubmitResetsTheUnansweredAttempts(t *testing.T) {
 	unanswered := postponement(time.Second, 0)
 	unanswered.MaxUnanswered = 2
 	for range 2 {
-		for _, s := range []broker.Settlement{unanswered, postponement(time.Second, 0)} {
-			x.wantAttempt("q", 1, s, broker.Postponed)
+		for _, s := range []model.Settlement{unanswered, postponement(time.Second, 0)} {
+			x.wantAttempt("q", 1, s, model.Postponed)
 			x.after(2 * time.Second)
 		}
-		x.resubmitOne("q", x.wantAttempt("q", 1, unanswered, broker.DeadLettered).SequenceNumber)
+		x.resubmitOne("q", x.wantAttempt("q", 1, unanswered, model.DeadLettered).SequenceNumber)
 	}
 }

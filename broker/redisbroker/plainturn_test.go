@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -39,7 +40,7 @@ func sendNumbered(t *testing.T, b *Broker, n int, session string) {
 // openReader opens a reader of q with two slots.
 func openReader(t *testing.T, b *Broker) *turn.Reader {
 	t.Helper()
-	r, err := b.OpenReader(t.Context(), "q", broker.ReaderOptions{Slots: 2, Limit: 100})
+	r, err := b.OpenReader(t.Context(), "q", model.ReaderOptions{Slots: 2, Limit: 100})
 	if err != nil || r == nil {
 		t.Fatalf("open a reader: %v, %v", r, err)
 	}
@@ -47,16 +48,16 @@ func openReader(t *testing.T, b *Broker) *turn.Reader {
 }
 
 // committing is the request that commits units and offers two slots.
-func committing(units []*broker.Unit) broker.TurnRequest {
-	req := broker.TurnRequest{Free: []int{0, 1}, Empty: 2, Top: 1}
+func committing(units []*model.Unit) model.TurnRequest {
+	req := model.TurnRequest{Free: []int{0, 1}, Empty: 2, Top: 1}
 	for _, u := range units {
-		req.Settle = append(req.Settle, broker.Settlement{Unit: u})
+		req.Settle = append(req.Settle, model.Settlement{Unit: u})
 	}
 	return req
 }
 
 // idsOf are the ids of the messages of units.
-func idsOf(units []*broker.Unit) (ids []string) {
+func idsOf(units []*model.Unit) (ids []string) {
 	for _, u := range units {
 		ids = append(ids, u.Messages[0].MessageID)
 	}
@@ -64,14 +65,14 @@ func idsOf(units []*broker.Unit) (ids []string) {
 }
 
 // commitUnits commits units and offers two slots. It returns the ids handed out, and their units.
-func commitUnits(t *testing.T, r *turn.Reader, units []*broker.Unit) (ids []string, _ []*broker.Unit) {
+func commitUnits(t *testing.T, r *turn.Reader, units []*model.Unit) (ids []string, _ []*model.Unit) {
 	t.Helper()
 	rep, err := r.Turn(t.Context(), committing(units))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, res := range rep.Results {
-		if res.Err != nil || res.Consequence != broker.Committed {
+		if res.Err != nil || res.Consequence != model.Committed {
 			t.Fatalf("unit %d: %+v", i, res)
 		}
 	}
@@ -79,7 +80,7 @@ func commitUnits(t *testing.T, r *turn.Reader, units []*broker.Unit) (ids []stri
 }
 
 // commitAll takes turns until nothing is handed out, and returns all ids.
-func commitAll(t *testing.T, b *Broker, r *turn.Reader, units []*broker.Unit) (all []string) {
+func commitAll(t *testing.T, b *Broker, r *turn.Reader, units []*model.Unit) (all []string) {
 	t.Helper()
 	for {
 		var ids []string
@@ -93,7 +94,7 @@ func commitAll(t *testing.T, b *Broker, r *turn.Reader, units []*broker.Unit) (a
 }
 
 // sessions are the ids of those units that have a group.
-func sessions(units []*broker.Unit) (ids []string) {
+func sessions(units []*model.Unit) (ids []string) {
 	for _, u := range units {
 		if u.Group != "" {
 			ids = append(ids, u.Messages[0].MessageID)
@@ -142,7 +143,7 @@ func TestPlainTurnBesideAStrangersEntries(t *testing.T) {
 		r := openReader(t, fx.b)
 		same(t, "handled", commitAll(t, fx.b, r, nil), "[m1 m2 m1 m2]")
 		dead, err := fx.b.Peek(t.Context(), "q/$DeadLetterQueue", 0, 10)
-		if err != nil || len(dead) != 2 || dead[0].Dead.Reason != broker.ReasonMalformedEnvelope {
+		if err != nil || len(dead) != 2 || dead[0].Dead.Reason != model.ReasonMalformedEnvelope {
 			t.Errorf("dead letters: %v, %v", dead, err)
 		}
 	})
@@ -153,7 +154,7 @@ func TestPlainTurnOnAStreamThatLostItsGroup(t *testing.T) {
 		sendNumbered(t, fx.b, 3, "")
 		r := openReader(t, fx.b)
 		fx.do(t, "XGROUP", "DESTROY", r.Prefix+"s:5", "w")
-		rep, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+		rep, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 		if err != nil || len(rep.Units) != 0 || !rep.Again {
 			t.Fatalf("got %+v, %v", rep, err)
 		}
@@ -213,7 +214,7 @@ func TestPlainTurnWaitsOutAFailover(t *testing.T) {
 	}
 	fx.do(t, "CONFIG", "RESETSTAT")
 	fx.do(t, "REPLICAOF", "127.0.0.1", "1")
-	var rep broker.TurnReply
+	var rep model.TurnReply
 	done := make(chan error, 1)
 	go func() {
 		var err error
@@ -245,7 +246,7 @@ func TestPlainTurnsWithTimesToLive(t *testing.T) {
 			send(fmt.Sprint("m", i+1), ttl)
 		}
 		r := openReader(t, fx.b)
-		turn := func(units []*broker.Unit, want string) []*broker.Unit {
+		turn := func(units []*model.Unit, want string) []*model.Unit {
 			t.Helper()
 			ids, units := commitUnits(t, r, units)
 			same(t, "messages, and whether the next turn is short", []any{ids, r.Plain}, want)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // queueScopeRig has a queue q that five rollbacks in a row turn OFF, of whichever messages.
@@ -21,16 +22,16 @@ func TestOneCrashIsOneRollbackOfItsQueue(t *testing.T) {
 	holdAndDie := map[string]func(*rig){
 		"the readers of a host": func(x *rig) {
 			for range 2 {
-				r, err := x.b.OpenReader(x.t.Context(), "q", broker.ReaderOptions{Slots: 6, Limit: 12, Lease: time.Minute})
+				r, err := x.b.OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 6, Limit: 12, Lease: time.Minute})
 				x.ok(err)
-				_, err = r.Turn(x.t.Context(), broker.TurnRequest{Free: []int{0, 1, 2, 3, 4, 5}, Empty: 6})
+				_, err = r.Turn(x.t.Context(), model.TurnRequest{Free: []int{0, 1, 2, 3, 4, 5}, Empty: 6})
 				x.ok(err)
 				x.after(time.Second)
 			}
 		},
 		"the locks of a worker": func(x *rig) {
 			for range 12 {
-				x.receive("q", broker.ReceiveOptions{Lock: time.Minute})
+				x.receive("q", model.ReceiveOptions{Lock: time.Minute})
 				x.after(time.Second)
 			}
 		},
@@ -41,7 +42,7 @@ func TestOneCrashIsOneRollbackOfItsQueue(t *testing.T) {
 				x := queueScopeRig(t)
 				x.send("q", 13, broker.Outgoing{})
 				if besideLongLock {
-					x.receive("q", broker.ReceiveOptions{Lock: time.Hour})
+					x.receive("q", model.ReceiveOptions{Lock: time.Hour})
 				}
 				for crashes := 1; crashes <= 5; crashes++ {
 					crash(x)
@@ -62,7 +63,7 @@ func TestACommitOnTheFastPathEndsTheRollbacksOfItsQueue(t *testing.T) {
 	x := queueScopeRig(t)
 	for range 2 {
 		x.send("q", 6, broker.Outgoing{})
-		x.settle("q", x.receive("q", broker.ReceiveOptions{Max: 4}), broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Hour})
+		x.settle("q", x.receive("q", model.ReceiveOptions{Max: 4}), model.Settlement{Verdict: model.VerdictRollback, Pause: time.Hour})
 		if status := x.info("q").Status; status != broker.QueueActive {
 			t.Fatalf("the queue is %s after four rollbacks in a row", status)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -63,7 +64,7 @@ func TestManyCronTimersFireAtEveryInstant(t *testing.T) {
 func TestForwardingPassesDeferredMessages(t *testing.T) {
 	x := newRig(t, nil)
 	x.send("q", 1205, broker.Outgoing{})
-	x.settle("q", x.receive("q", broker.ReceiveOptions{Max: 1200}), broker.Settlement{Verdict: broker.VerdictDefer})
+	x.settle("q", x.receive("q", model.ReceiveOptions{Max: 1200}), model.Settlement{Verdict: model.VerdictDefer})
 	x.configure("q", forwardToOut)
 	x.after(time.Second)
 	x.wantCounts("out", broker.Counts{Ready: 5})
@@ -74,8 +75,8 @@ func TestRetentionPassesLockedDeadLetters(t *testing.T) {
 	x, dlq := newRig(t, nil), broker.FormatDeadLetterPath("q")
 	x.configure("q", func(q *broker.QueueSettings) { q.KeepDead = time.Minute })
 	x.send("q", 410, broker.Outgoing{})
-	x.settle("q", x.receive("q", broker.ReceiveOptions{Max: 410}), broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
-	locked := x.receive(dlq, broker.ReceiveOptions{Max: 400, Lock: 5 * time.Minute})
+	x.settle("q", x.receive("q", model.ReceiveOptions{Max: 410}), model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"})
+	locked := x.receive(dlq, model.ReceiveOptions{Max: 400, Lock: 5 * time.Minute})
 	x.clock.Add(61_000)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // without a cursor it never returns
 	defer cancel()
@@ -83,7 +84,7 @@ func TestRetentionPassesLockedDeadLetters(t *testing.T) {
 		t.Fatalf("%d dead letters are left, %v; want the 400 that are locked", q.Counts.DeadLetter, err)
 	}
 	x.wantBlocked("q", "dead letter retention", "locked")
-	x.settle(dlq, locked, broker.Settlement{Verdict: broker.VerdictRelease})
+	x.settle(dlq, locked, model.Settlement{Verdict: model.VerdictRelease})
 	x.after(2 * time.Second)
 	x.wantCounts("q", broker.Counts{})
 	x.wantResumed("q", "dead letter retention")
@@ -92,7 +93,7 @@ func TestRetentionPassesLockedDeadLetters(t *testing.T) {
 func TestExpiryPassesLockedMessages(t *testing.T) {
 	x := newRig(t, nil)
 	x.send("q", 700, broker.Outgoing{TTL: time.Second})
-	x.receive("q", broker.ReceiveOptions{Max: 600})
+	x.receive("q", model.ReceiveOptions{Max: 600})
 	x.after(time.Second)
 	x.wantCounts("q", broker.Counts{Locked: 600})
 	x.audit()
@@ -102,7 +103,7 @@ func TestEndFreesFiledMessagesWithoutAReader(t *testing.T) {
 	x := newRig(t, nil)
 	e := x.dialog(600)
 	x.file("to")
-	x.ok(x.b.End(t.Context(), e.FarHandle, broker.Ending{}, 0))
+	x.ok(x.b.End(t.Context(), e.FarHandle, model.Ending{}, 0))
 	x.after(0)
 	if left := x.info("to").Bytes; left != 0 {
 		t.Errorf("%d bytes are left", left)
@@ -114,7 +115,7 @@ func TestAnUnansweredEndExpiresWithTheDialog(t *testing.T) {
 	x := newRig(t, nil)
 	x.ok(x.b.SetStatus(t.Context(), "to", broker.QueueDisabled))
 	e := x.dialog(1)
-	x.ok(x.b.End(t.Context(), e.Handle, broker.Ending{Code: 1, Text: "cancelled"}, 0))
+	x.ok(x.b.End(t.Context(), e.Handle, model.Ending{Code: 1, Text: "cancelled"}, 0))
 	x.after(time.Hour - time.Second)
 	if got, err := x.b.Endpoint(t.Context(), e.Handle); err != nil || got.State != "DO" {
 		t.Fatalf("within its lifetime the endpoint is %q, %v", got.State, err)
@@ -142,7 +143,7 @@ func TestDeadLetterRetentionCountsFromTheDeadLetter(t *testing.T) {
 	x.send("q", 2, broker.Outgoing{})
 	for range 2 {
 		x.after(50 * time.Minute)
-		x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{Verdict: broker.VerdictDeadLetter})
+		x.settle("q", x.receive("q", model.ReceiveOptions{}), model.Settlement{Verdict: model.VerdictDeadLetter})
 	}
 	for _, want := range []int64{1, 1, 0} {
 		x.after(25 * time.Minute)

@@ -3,16 +3,16 @@ package redisbroker
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAPurgePlanCountsOnlyTheErrorsThatThePurgeDeletes(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	for range 3 {
-		x.commitEffects([]broker.Effect{{Kind: broker.EffectEnd, Conversation: x.dialog(1).Handle, Code: 1, Text: "no"}})
+		x.commitEffects([]model.Effect{{Kind: model.EffectEnd, Conversation: x.dialog(1).Handle, Code: 1, Text: "no"}})
 	}
-	x.receive("to", broker.ReceiveOptions{})
+	x.receive("to", model.ReceiveOptions{})
 	plan, err := x.b.PlanPurge(t.Context(), "to")
 	x.ok(err)
 	if plan.Errors != 2 {

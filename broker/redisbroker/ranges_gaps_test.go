@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
 // drainByRanges commits all that is ready. It returns the ids in the order of their delivery, and how many calls got messages but read no range.
 func (x *ranged) drainByRanges(free int) (ids []string, callsWithoutRange int) {
 	x.t.Helper()
-	for units := []*broker.Unit(nil); ; ids = append(ids, idsOf(units)...) {
+	for units := []*model.Unit(nil); ; ids = append(ids, idsOf(units)...) {
 		reads := x.reads.count.Load()
 		if units = x.turn(free, commits(units)...); len(units) == 0 {
 			clean(x.t, x.b, "q")

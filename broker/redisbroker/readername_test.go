@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -15,7 +16,7 @@ import (
 func TestRenewWhileAResumeHasNoAnswer(t *testing.T) {
 	tier.Slow(t)
 	// A call that has no answer is given up after a third of the lease.
-	for answered, lease := range map[bool]time.Duration{true: broker.MaxLease, false: 1200 * time.Millisecond} {
+	for answered, lease := range map[bool]time.Duration{true: model.MaxLease, false: 1200 * time.Millisecond} {
 		for server, url := range map[string]func() (string, string){
 			"real":     func() (string, string) { s := redistest.Shared(t); return s.URL(), s.Addr() },
 			"embedded": func() (string, string) { s := redistest.StartEmbedded(t); return s.URL(), s.Addr() },
@@ -31,14 +32,14 @@ func TestRenewWhileAResumeHasNoAnswer(t *testing.T) {
 				p := redistest.NewProxy(t, addr)
 				fx.opt.URL = p.URL()
 				b := fx.open(t)
-				o, err := b.OpenReader(t.Context(), "q", broker.ReaderOptions{Slots: 1, Limit: 100, Lease: lease})
+				o, err := b.OpenReader(t.Context(), "q", model.ReaderOptions{Slots: 1, Limit: 100, Lease: lease})
 				if err != nil {
 					t.Fatal(err)
 				}
 				p.CutReply(redistest.Command("EVALSHA", b.conn.DigestOf("turn")))
 				held := p.HoldReply(redistest.Command("EVALSHA", b.conn.DigestOf("resume")))
 				type answer struct {
-					rep broker.TurnReply
+					rep model.TurnReply
 					err error
 				}
 				done := make(chan answer, 1)
@@ -65,7 +66,7 @@ func TestRenewWhileAResumeHasNoAnswer(t *testing.T) {
 				if err != nil || len(s.Readers)+s.Attempts != 0 {
 					t.Errorf("left after it closed: readers %v, %d counts, %v", s.Readers, s.Attempts, err)
 				}
-				d, err := fx.b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 1})
+				d, err := fx.b.Receive(t.Context(), "q", model.ReceiveOptions{Max: 1})
 				if err != nil || len(d) != 1 {
 					t.Errorf("received at once after it: %+v, %v; want m0", d, err)
 				}
@@ -84,18 +85,18 @@ func TestNamesSurviveARollback(t *testing.T) {
 			applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("q", false)}})
 			x := &lost{fixture: fx, t: t}
 			x.send("", "m0", "m1")
-			for i, s := range []broker.Settlement{
-				{Verdict: broker.VerdictCommit}, {Verdict: broker.VerdictDeadLetter, Reason: "r"},
+			for i, s := range []model.Settlement{
+				{Verdict: model.VerdictCommit}, {Verdict: model.VerdictDeadLetter, Reason: "r"},
 			} {
 				fx.do(t, "DEL", fx.b.conn.Keys().Key("boot"))
 				b := fx.open(t)
-				d, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: 1})
+				d, err := b.Receive(t.Context(), "q", model.ReceiveOptions{Max: 1})
 				if err != nil || len(d) != 1 {
 					t.Fatal(d, err)
 				}
 				s.Unit = d[0].Unit
 				res, err := b.Settle(t.Context(), "q", d[0].Token, s)
-				if want := []broker.Consequence{broker.Committed, broker.DeadLettered}[i]; err != nil || res.Consequence != want {
+				if want := []model.Consequence{model.Committed, model.DeadLettered}[i]; err != nil || res.Consequence != want {
 					t.Errorf("settlement %d: consequence %d, %v; want %d", i, res.Consequence, err, want)
 				}
 			}

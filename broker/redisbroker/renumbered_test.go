@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestNumbersFromBeforeALossTouchNoLaterMessage(t *testing.T) {
@@ -15,7 +16,7 @@ func TestNumbersFromBeforeALossTouchNoLaterMessage(t *testing.T) {
 	fill := func(id string) {
 		x.send("q", 1, broker.Outgoing{MessageID: id, Delay: time.Hour})
 		x.send("q", 3, broker.Outgoing{MessageID: id})
-		x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{Verdict: broker.VerdictDeadLetter})
+		x.settle("q", x.receive("q", model.ReceiveOptions{}), model.Settlement{Verdict: model.VerdictDeadLetter})
 	}
 	snapshot := server.s.Written(t)
 	fill("lost")
@@ -27,13 +28,13 @@ func TestNumbersFromBeforeALossTouchNoLaterMessage(t *testing.T) {
 	fill("new")
 	before := x.info("q").Counts
 
-	x.wantError(x.b.Cancel(broker.WithMessageIDs(ctx, map[int64]string{1: "lost"}), "q", 1), broker.ErrUnknownMessage, "another message")
+	x.wantError(x.b.Cancel(model.WithMessageIDs(ctx, map[int64]string{1: "lost"}), "q", 1), broker.ErrUnknownMessage, "another message")
 	_, err = x.b.PurgePlanned(ctx, purge)
 	x.wantError(err, broker.ErrQueueInUse, "Redis has restarted")
 	x.wantError(x.b.DeletePlanned(ctx, purge, false), broker.ErrQueueInUse, "Redis has restarted")
-	_, err = x.b.Discard(ctx, deadLetters, broker.DeadLetterWalk{Last: resubmit.Last, Numbering: resubmit.Numbering}, 1)
+	_, err = x.b.Discard(ctx, deadLetters, model.DeadLetterWalk{Last: resubmit.Last, Numbering: resubmit.Numbering}, 1)
 	x.wantError(err, broker.ErrQueueInUse, "Redis has restarted")
-	err = x.b.ResubmitMany(ctx, &resubmit, broker.ResubmitOptions{}, func(int64, broker.Receipt, error) {})
+	err = x.b.ResubmitMany(ctx, &resubmit, model.ResubmitOptions{}, func(int64, model.Receipt, error) {})
 	x.wantError(err, broker.ErrQueueInUse, "Redis has restarted")
 	if after := x.info("q").Counts; after != before {
 		t.Errorf("the counts were %+v, and are %+v", before, after)
@@ -57,11 +58,11 @@ func TestAPurgeSparesAQueueThatWasCreatedAgain(t *testing.T) {
 func TestTheDerivedIDOfADialogMessageNamesIt(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectEnd, Conversation: x.dialog(1).Handle}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectEnd, Conversation: x.dialog(1).Handle}})
 	messages, err := x.b.Peek(t.Context(), "to", 0, 2)
 	x.ok(err)
 	for _, m := range messages {
-		ctx := broker.WithMessageIDs(t.Context(), map[int64]string{m.SequenceNumber: m.MessageID})
+		ctx := model.WithMessageIDs(t.Context(), map[int64]string{m.SequenceNumber: m.MessageID})
 		x.ok(x.b.DeadLetterMessage(ctx, "to", m.SequenceNumber, "r", ""))
 		x.ok(x.b.DeleteMessage(ctx, "to/$DeadLetterQueue", m.SequenceNumber))
 	}

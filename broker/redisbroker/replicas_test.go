@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -205,7 +206,7 @@ func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
 			front := redistest.NewFront(t, master.Addr())
 			b := realTime(t, front.URL()).b
 			defineQueues(t, b, 0, "work")
-			_, err := b.access.Create(t.Context(), broker.AccessToken{Name: "leaked"}, 0)
+			_, err := b.access.Create(t.Context(), model.AccessToken{Name: "leaked"}, 0)
 			must(t, err)
 			awaitReplicaCounted(t, b)
 			must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())

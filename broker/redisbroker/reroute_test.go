@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAResubmitRunsTheFailedRuleAndItsAction(t *testing.T) {
@@ -30,7 +31,7 @@ func TestAResubmitRunsTheFailedRuleAndItsAction(t *testing.T) {
 	x.ok(err)
 	job, err := x.b.PlanResubmit(ctx, sub.Name)
 	x.ok(err)
-	x.ok(x.b.ResubmitMany(ctx, &job, broker.ResubmitOptions{}, func(int64, broker.Receipt, error) {}))
+	x.ok(x.b.ResubmitMany(ctx, &job, model.ResubmitOptions{}, func(int64, model.Receipt, error) {}))
 	if job.Moved != 1 || job.Refused != 1 {
 		t.Errorf("moved %d and refused %d, want 1 of each", job.Moved, job.Refused)
 	}

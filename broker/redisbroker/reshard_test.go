@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
 // holdOne sends a message to q and has a new reader lock it.
-func holdOne(t *testing.T, b *Broker, lease time.Duration) (broker.Reader, *broker.Unit) {
+func holdOne(t *testing.T, b *Broker, lease time.Duration) (model.Reader, *model.Unit) {
 	t.Helper()
 	_, err := b.Send(t.Context(), "q", withID("m"))
 	must(t, err)
-	r, err := b.OpenReader(t.Context(), "q", broker.ReaderOptions{Slots: 1, Lease: lease})
+	r, err := b.OpenReader(t.Context(), "q", model.ReaderOptions{Slots: 1, Lease: lease})
 	must(t, err)
 	rep, err := r.Turn(t.Context(), oneSlot())
 	if err != nil || len(rep.Units) != 1 {
@@ -28,15 +29,15 @@ func holdOne(t *testing.T, b *Broker, lease time.Duration) (broker.Reader, *brok
 }
 
 // commitToOut commits a unit together with a send to the queue out.
-func commitToOut(ctx context.Context, r broker.Reader, u *broker.Unit) error {
-	send := broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: withID("result")}
-	_, err := r.Turn(ctx, broker.TurnRequest{Settle: []broker.Settlement{{Unit: u, Effects: []broker.Effect{send}}}})
+func commitToOut(ctx context.Context, r model.Reader, u *model.Unit) error {
+	send := model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: withID("result")}
+	_, err := r.Turn(ctx, model.TurnRequest{Settle: []model.Settlement{{Unit: u, Effects: []model.Effect{send}}}})
 	return err
 }
 
 func wantResult(t *testing.T, b *Broker) {
 	t.Helper()
-	_, err := b.transmitAll(t.Context(), b.conn.Keys().Prefix("q"), &broker.MaintenanceReport{})
+	_, err := b.transmitAll(t.Context(), b.conn.Keys().Prefix("q"), &model.MaintenanceReport{})
 	must(t, err)
 	wantReady(t, b, "the handler's send", "out", "[result]")
 	clean(t, b)

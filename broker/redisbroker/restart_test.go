@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -39,11 +40,11 @@ func TestTM_8_armed_timers_survive_a_restart_of_the_server(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		got, err := fx.b.Receive(t.Context(), "home", broker.ReceiveOptions{Max: 10, Top: 10})
+		got, err := fx.b.Receive(t.Context(), "home", model.ReceiveOptions{Max: 10, Top: 10})
 		if err != nil || len(got) != 1 || len(got[0].Unit.Messages) != 1 || got[0].Unit.Messages[0].Kind != broker.KindDialogTimer {
 			t.Fatalf("received %+v, %v; want one DialogTimer", got, err)
 		}
-		if _, err := fx.b.Settle(t.Context(), "home", got[0].Token, broker.Settlement{Unit: got[0].Unit}); err != nil {
+		if _, err := fx.b.Settle(t.Context(), "home", got[0].Token, model.Settlement{Unit: got[0].Unit}); err != nil {
 			t.Fatal(err)
 		}
 	}

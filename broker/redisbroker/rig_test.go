@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -77,7 +78,7 @@ func (x *rig) send(queue string, n int, m broker.Outgoing) {
 	}
 }
 
-func (x *rig) receive(path string, opt broker.ReceiveOptions) []broker.Delivery {
+func (x *rig) receive(path string, opt model.ReceiveOptions) []model.Delivery {
 	x.t.Helper()
 	got, err := x.b.Receive(x.t.Context(), path, opt)
 	x.ok(err)
@@ -87,12 +88,12 @@ func (x *rig) receive(path string, opt broker.ReceiveOptions) []broker.Delivery 
 	return got
 }
 
-func (x *rig) settle(path string, got []broker.Delivery, s broker.Settlement) {
+func (x *rig) settle(path string, got []model.Delivery, s model.Settlement) {
 	x.t.Helper()
-	all := make([]broker.TokenSettlement, len(got))
+	all := make([]model.TokenSettlement, len(got))
 	for i, d := range got {
 		s.Unit = d.Unit
-		all[i] = broker.TokenSettlement{Token: d.Token, Settlement: s}
+		all[i] = model.TokenSettlement{Token: d.Token, Settlement: s}
 	}
 	results, err := x.b.SettleMany(x.t.Context(), path, all)
 	x.ok(err)
@@ -102,11 +103,11 @@ func (x *rig) settle(path string, got []broker.Delivery, s broker.Settlement) {
 }
 
 // commitEffects has units on the queue from commit the effects, a few hundred each.
-func (x *rig) commitEffects(effects []broker.Effect) {
+func (x *rig) commitEffects(effects []model.Effect) {
 	x.t.Helper()
 	for some := range slices.Chunk(effects, 500) {
 		x.send("from", 1, broker.Outgoing{})
-		x.settle("from", x.receive("from", broker.ReceiveOptions{}), broker.Settlement{Effects: some})
+		x.settle("from", x.receive("from", model.ReceiveOptions{}), model.Settlement{Effects: some})
 	}
 }
 
@@ -115,7 +116,7 @@ func (x *rig) dialog(n int) broker.Endpoint {
 	x.t.Helper()
 	e, err := x.b.Begin(x.t.Context(), broker.Dialog{From: "from", To: "to", Lifetime: time.Hour})
 	x.ok(err)
-	x.commitEffects(slices.Repeat([]broker.Effect{{Kind: broker.EffectSend, Conversation: e.Handle, Message: broker.Outgoing{Body: []byte("x")}}}, n))
+	x.commitEffects(slices.Repeat([]model.Effect{{Kind: model.EffectSend, Conversation: e.Handle, Message: broker.Outgoing{Body: []byte("x")}}}, n))
 	e, err = x.b.Endpoint(x.t.Context(), e.Handle)
 	x.ok(err)
 	return e
@@ -124,16 +125,16 @@ func (x *rig) dialog(n int) broker.Endpoint {
 // file moves all unread messages of a queue into the lists of their groups, as happens behind a locked message.
 func (x *rig) file(queue string) {
 	x.t.Helper()
-	_, err := x.b.Receive(x.t.Context(), queue, broker.ReceiveOptions{Session: "none"})
+	_, err := x.b.Receive(x.t.Context(), queue, model.ReceiveOptions{Session: "none"})
 	x.ok(err)
 }
 
 // reader opens a reader, and returns a request that offers each of its slots.
-func (x *rig) reader(queue string, slots, top int) (broker.Reader, broker.TurnRequest) {
+func (x *rig) reader(queue string, slots, top int) (model.Reader, model.TurnRequest) {
 	x.t.Helper()
-	r, err := x.b.OpenReader(x.t.Context(), queue, broker.ReaderOptions{Slots: slots, Lease: time.Minute})
+	r, err := x.b.OpenReader(x.t.Context(), queue, model.ReaderOptions{Slots: slots, Lease: time.Minute})
 	x.ok(err)
-	req := broker.TurnRequest{Empty: slots, Top: top}
+	req := model.TurnRequest{Empty: slots, Top: top}
 	for slot := range slots {
 		req.Free = append(req.Free, slot)
 	}
@@ -141,14 +142,14 @@ func (x *rig) reader(queue string, slots, top int) (broker.Reader, broker.TurnRe
 }
 
 // drain settles units as decide says until none is left, and returns the ids of the committed messages in order.
-func (x *rig) drain(queue string, slots, top int, decide func(*broker.Unit) broker.Settlement) (ids []string) {
+func (x *rig) drain(queue string, slots, top int, decide func(*model.Unit) model.Settlement) (ids []string) {
 	x.t.Helper()
 	r, req := x.reader(queue, slots, top)
 	for more := true; more; {
 		rep, err := r.Turn(x.t.Context(), req)
 		x.ok(err)
 		for _, res := range rep.Results {
-			for i := 0; res.Consequence == broker.Committed && i < len(res.Unit.Messages); i++ {
+			for i := 0; res.Consequence == model.Committed && i < len(res.Unit.Messages); i++ {
 				ids = append(ids, res.Unit.Messages[i].MessageID)
 			}
 		}
@@ -163,7 +164,7 @@ func (x *rig) drain(queue string, slots, top int, decide func(*broker.Unit) brok
 	return ids
 }
 
-func alwaysCommit(*broker.Unit) broker.Settlement { return broker.Settlement{} }
+func alwaysCommit(*model.Unit) model.Settlement { return model.Settlement{} }
 
 // wantOrder drains a queue and compares the ids.
 func (x *rig) wantOrder(queue string, want ...string) {

@@ -6,7 +6,7 @@ import (
 	"parley/broker"
 )
 
-// Audit implements broker.Auditor.
+// Audit implements model.Auditor.
 func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	rep, err := b.auditor.Audit(ctx, queues...)
 	if err != nil {
@@ -17,7 +17,7 @@ func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditRepor
 	return rep, err
 }
 
-// Repair implements broker.Auditor.
+// Repair implements model.Auditor.
 func (b *Broker) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	rep, err := b.auditor.Repair(ctx, queues...)
 	if err != nil {

@@ -4,20 +4,20 @@ import (
 	"context"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/recovery"
+	"parley/internal/model"
 	"parley/internal/model/fence"
 )
 
-var _ broker.Receipts = (*Broker)(nil)
+var _ model.Receipts = (*Broker)(nil)
 
-// EncodeEffects implements broker.Receipts.
-func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
+// EncodeEffects implements model.Receipts.
+func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *model.Unit, effects []model.Effect) ([]byte, error) {
 	return b.effects.EncodeReceipt(ctx, queue, unit, effects)
 }
 
-// ApplyReceipt implements broker.Receipts.
-func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
+// ApplyReceipt implements model.Receipts.
+func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *model.DatabaseReceipt) (bool, error) {
 	applied, err := b.receipts.Apply(ctx, queue, r)
 	if applied && b.dir.Now().Topics.Is(queue) {
 		b.maintainer.Published(queue)
@@ -25,22 +25,22 @@ func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *broker.Datab
 	return applied, err
 }
 
-// AppliedAt implements broker.Receipts.
+// AppliedAt implements model.Receipts.
 func (b *Broker) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
 	return b.receipts.AppliedAt(ctx, queue, source, numbers)
 }
 
-// GroupIsCurrent implements broker.Receipts.
+// GroupIsCurrent implements model.Receipts.
 func (b *Broker) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
 	return b.receipts.GroupIsCurrent(ctx, queue, reader, group, source, numbers)
 }
 
-// ForgetReceipts implements broker.Receipts.
+// ForgetReceipts implements model.Receipts.
 func (b *Broker) ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error {
 	return b.receipts.Forget(ctx, queue, source, before)
 }
 
-// QueueClock implements broker.Receipts.
+// QueueClock implements model.Receipts.
 func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error) {
 	const resync = 5 * time.Second // a failover can bring another clock
 	return b.conn.TimeWithin(ctx, b.conn.Keys().Prefix(queue), resync)
@@ -48,12 +48,12 @@ func (b *Broker) QueueClock(ctx context.Context, queue string) (time.Time, error
 
 // Recovery returns the recovery that a database must run after a restart or failover of Redis, or nil if none is due. The first call registers
 // the database with all queues, so that each later change raises their recovery fence. Call it twice a second.
-func (b *Broker) Recovery(ctx context.Context, database string) (broker.Recovery, error) {
+func (b *Broker) Recovery(ctx context.Context, database string) (model.Recovery, error) {
 	return b.RecoveryOf(ctx, &fence.Database{Name: database, Scope: fence.Everything()})
 }
 
 // RecoveryOf is Recovery for package postgres, which knows the database's identity and the queues that it reaches. The type of d is internal.
-func (b *Broker) RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error) {
+func (b *Broker) RecoveryOf(ctx context.Context, d *fence.Database) (model.Recovery, error) {
 	return b.fences.Recovery(ctx, d)
 }
 
@@ -66,7 +66,7 @@ func (b *Broker) LiftFence(ctx context.Context, database string) (queues int, er
 }
 
 // ReportDatabase stores the latest report about a database, for metrics and operators.
-func (b *Broker) ReportDatabase(ctx context.Context, r broker.DatabaseReport) error {
+func (b *Broker) ReportDatabase(ctx context.Context, r model.DatabaseReport) error {
 	r.FenceIsLate = b.fences.IsBlind(r.Name)
 	return b.hosts.ReportDatabase(ctx, r)
 }
@@ -83,6 +83,6 @@ func (b *Broker) ReportLostReceipts(ctx context.Context, database, queue string,
 }
 
 // Databases returns the reports that hosts made in the last five minutes, sorted by name.
-func (b *Broker) Databases(ctx context.Context) ([]broker.DatabaseReport, error) {
+func (b *Broker) Databases(ctx context.Context) ([]model.DatabaseReport, error) {
 	return b.hosts.Databases(ctx)
 }

@@ -3,8 +3,8 @@ package redisbroker
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/define"
+	"parley/internal/model"
 )
 
 // TemplatePlugins returns the store of templates' plugins. It is part of Parley's implementation: use them with package admin.
@@ -12,7 +12,7 @@ func (b *Broker) TemplatePlugins() *define.Plugins {
 	return define.NewPlugins(b.definer, b.retirer, b.deployments)
 }
 
-// StoreModule implements broker.Deployments.
+// StoreModule implements model.Deployments.
 func (b *Broker) StoreModule(ctx context.Context, code []byte) (digest string, err error) {
 	return b.deployments.StoreModule(ctx, code)
 }
@@ -22,23 +22,23 @@ func (b *Broker) UploadBytes(ctx context.Context) (int64, error) {
 	return b.deployments.UploadBytes(ctx)
 }
 
-// Module implements broker.Deployments.
+// Module implements model.Deployments.
 func (b *Broker) Module(ctx context.Context, digest string) ([]byte, error) {
 	return b.deployments.Module(ctx, digest)
 }
 
-// Deployments implements broker.Deployments.
-func (b *Broker) Deployments(ctx context.Context) ([]broker.Deployment, error) {
+// Deployments implements model.Deployments.
+func (b *Broker) Deployments(ctx context.Context) ([]model.Deployment, error) {
 	return b.deployments.Deployments(ctx)
 }
 
-// Deployment implements broker.Deployments.
-func (b *Broker) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+// Deployment implements model.Deployments.
+func (b *Broker) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	return b.deployments.Deployment(ctx, plugin)
 }
 
-// ChangeDeployment implements broker.Deployments.
-func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+// ChangeDeployment implements model.Deployments.
+func (b *Broker) ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error) {
 	if was.Own != nil && to.Own != nil && was.Own.Plan != to.Own.Plan {
 		return b.TemplatePlugins().ChangePlan(ctx, was, to)
 	}
@@ -46,13 +46,13 @@ func (b *Broker) ChangeDeployment(ctx context.Context, was, to broker.Deployment
 }
 
 // ChangeDeployments is ChangeDeployment for several plugins of config files, in one step. Those of read that are not in changed must be current too.
-func (b *Broker) ChangeDeployments(ctx context.Context, read []broker.Deployment, changed map[string]broker.Deployment) error {
+func (b *Broker) ChangeDeployments(ctx context.Context, read []model.Deployment, changed map[string]model.Deployment) error {
 	return b.deployments.ChangeTogether(ctx, read, changed)
 }
 
 // DeleteDeployment removes a plugin's record, unless it has changed since was was read, and its name from tokens.
 // Modules that workflows hold or other plugins use stay.
-func (b *Broker) DeleteDeployment(ctx context.Context, was broker.Deployment) error {
+func (b *Broker) DeleteDeployment(ctx context.Context, was model.Deployment) error {
 	if err := b.deployments.Delete(ctx, was); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (b *Broker) DeleteDeployment(ctx context.Context, was broker.Deployment) er
 }
 
 // ModuleReferences returns the versions of all plugins and unfinished workflows, and which of their modules Redis has lost.
-func (b *Broker) ModuleReferences(ctx context.Context) ([]broker.ModuleReference, error) {
+func (b *Broker) ModuleReferences(ctx context.Context) ([]model.ModuleReference, error) {
 	return b.deployments.References(ctx)
 }
 
@@ -69,22 +69,22 @@ func (b *Broker) RestoreModule(ctx context.Context, code []byte) (isRestored boo
 	return b.deployments.Restore(ctx, code)
 }
 
-// WatchDeployments implements broker.Deployments.
+// WatchDeployments implements model.Deployments.
 func (b *Broker) WatchDeployments(ctx context.Context, changed func(plugin string)) error {
 	return b.deployments.WatchDeployments(ctx, changed)
 }
 
-// CountTrial implements broker.Deployments.
-func (b *Broker) CountTrial(ctx context.Context, plugin string, trial int64, own broker.TrialReport) (broker.Trial, []uint16, error) {
+// CountTrial implements model.Deployments.
+func (b *Broker) CountTrial(ctx context.Context, plugin string, trial int64, own model.TrialReport) (model.Trial, []uint16, error) {
 	return b.deployments.CountTrial(ctx, plugin, trial, own)
 }
 
-// Trial implements broker.Deployments.
-func (b *Broker) Trial(ctx context.Context, plugin string, trial int64) (broker.Trial, error) {
+// Trial implements model.Deployments.
+func (b *Broker) Trial(ctx context.Context, plugin string, trial int64) (model.Trial, error) {
 	return b.deployments.Trial(ctx, plugin, trial)
 }
 
-// TellUndeployed implements broker.Deployments.
+// TellUndeployed implements model.Deployments.
 func (b *Broker) TellUndeployed(ctx context.Context, plugin, digest, kept, reason string) error {
 	return b.deployments.TellUndeployed(ctx, plugin, digest, kept, reason)
 }

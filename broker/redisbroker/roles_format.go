@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/migrate"
+	"parley/internal/model"
 )
 
 // Migration returns what raises the namespace from the storage format of an earlier release. It is part of Parley's implementation: start a
@@ -25,8 +26,8 @@ func (b *Broker) Migrate(ctx context.Context) error {
 	return err
 }
 
-// Apply implements broker.EntityAdmin. It first migrates a namespace of an earlier release, unless it rejects the definitions.
-func (b *Broker) Apply(ctx context.Context, defs broker.Definitions, dryRun bool) ([]broker.Change, error) {
+// Apply implements model.EntityAdmin. It first migrates a namespace of an earlier release, unless it rejects the definitions.
+func (b *Broker) Apply(ctx context.Context, defs broker.Definitions, dryRun bool) ([]model.Change, error) {
 	migration, err := b.migrator.Plan(ctx)
 	if err == nil && migration != nil && !dryRun {
 		if _, err = b.definer.Apply(ctx, defs, true); err == nil {

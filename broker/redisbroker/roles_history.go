@@ -4,14 +4,15 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-var _ broker.History = (*Broker)(nil)
+var _ model.History = (*Broker)(nil)
 
-// RecordHistory implements broker.History.
+// RecordHistory implements model.History.
 func (b *Broker) RecordHistory(ctx context.Context) error { return b.history.Record(ctx) }
 
-// ReadHistory implements broker.History.
-func (b *Broker) ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
+// ReadHistory implements model.History.
+func (b *Broker) ReadHistory(ctx context.Context, r model.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
 	return b.history.Read(ctx, r, queues)
 }

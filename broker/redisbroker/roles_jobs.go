@@ -4,22 +4,23 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-var _ broker.Jobs = (*Broker)(nil)
+var _ model.Jobs = (*Broker)(nil)
 
-// Job implements broker.Jobs.
+// Job implements model.Jobs.
 func (b *Broker) Job(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	return b.jobs.Job(ctx, queue, id, uid)
 }
 
-// StartedJob implements broker.Jobs.
-func (b *Broker) StartedJob(ctx context.Context, queue string, sent broker.Receipt) (broker.Job, error) {
+// StartedJob implements model.Jobs.
+func (b *Broker) StartedJob(ctx context.Context, queue string, sent model.Receipt) (broker.Job, error) {
 	return b.jobs.StartedJob(ctx, queue, sent)
 }
 
-// ListJobs implements broker.Jobs.
-func (b *Broker) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (broker.JobPage, error) {
+// ListJobs implements model.Jobs.
+func (b *Broker) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (model.JobPage, error) {
 	return b.jobs.ListJobs(ctx, queue, status, cursor, limit)
 }
 
@@ -34,23 +35,23 @@ func (b *Broker) WaitingJob(ctx context.Context, queue string, newer int) (broke
 	return b.jobs.WaitingJob(ctx, queue, newer)
 }
 
-// WatchJob implements broker.Jobs.
+// WatchJob implements model.Jobs.
 func (b *Broker) WatchJob(ctx context.Context, queue, id, uid string, yield func(broker.Job) bool) error {
 	return b.jobs.WatchJob(ctx, queue, id, uid, yield)
 }
 
-// CancelJob implements broker.Jobs.
+// CancelJob implements model.Jobs.
 func (b *Broker) CancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	return b.jobs.CancelJob(ctx, queue, id, uid, false)
 }
 
-// RetryJob implements broker.Jobs.
+// RetryJob implements model.Jobs.
 func (b *Broker) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	return b.jobs.RetryJob(ctx, queue, id, uid)
 }
 
-// ReportJobs implements broker.Jobs.
-func (b *Broker) ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error) {
+// ReportJobs implements model.Jobs.
+func (b *Broker) ReportJobs(ctx context.Context, queue string, reports []model.JobReport) ([]error, error) {
 	for i := range reports {
 		b.shares.CountProgress(queue, reports[i].Progress)
 	}
@@ -63,16 +64,16 @@ func (b *Broker) JobWithInput(ctx context.Context, queue, id, uid string) (broke
 }
 
 // SearchJobs returns one page of the jobs that match, newest first. It examines a bounded number, so a short page need not be the last.
-func (b *Broker) SearchJobs(ctx context.Context, search broker.JobSearch) (broker.JobPage, error) {
+func (b *Broker) SearchJobs(ctx context.Context, search model.JobSearch) (model.JobPage, error) {
 	return b.jobs.SearchJobs(ctx, search)
 }
 
 // RerunJob starts the finished job with that uid again from its kept input, and returns the new job.
-func (b *Broker) RerunJob(ctx context.Context, queue, id, uid string, rerun broker.JobRerun) (broker.Job, error) {
+func (b *Broker) RerunJob(ctx context.Context, queue, id, uid string, rerun model.JobRerun) (broker.Job, error) {
 	return b.jobs.RerunJob(ctx, queue, id, uid, rerun)
 }
 
 // JobOutput returns a page of a job's output.
-func (b *Broker) JobOutput(ctx context.Context, read broker.JobOutputRead) (broker.JobOutputPage, error) {
+func (b *Broker) JobOutput(ctx context.Context, read model.JobOutputRead) (model.JobOutputPage, error) {
 	return b.jobs.JobOutput(ctx, read)
 }

@@ -5,13 +5,13 @@ import (
 	"net/netip"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-var _ broker.CircuitReporter = (*Broker)(nil)
+var _ model.CircuitReporter = (*Broker)(nil)
 
-// ReportCircuit implements broker.CircuitReporter.
-func (b *Broker) ReportCircuit(ctx context.Context, c broker.CircuitChange) error {
+// ReportCircuit implements model.CircuitReporter.
+func (b *Broker) ReportCircuit(ctx context.Context, c model.CircuitChange) error {
 	return b.hosts.ReportCircuit(ctx, c)
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -17,11 +18,11 @@ const (
 )
 
 // rotationConsumer returns a function that commits the units of the last round, and gets those of the next.
-type rotationConsumer func(x *rig, queue string) func() []*broker.Unit
+type rotationConsumer func(x *rig, queue string) func() []*model.Unit
 
-func readerInRounds(x *rig, queue string) func() []*broker.Unit {
+func readerInRounds(x *rig, queue string) func() []*model.Unit {
 	r, request := x.reader(queue, rotationWorkers, 1)
-	return func() (units []*broker.Unit) {
+	return func() (units []*model.Unit) {
 		for again := true; again && len(units) < rotationWorkers; request.Settle = nil {
 			rest := request
 			rest.Free, rest.Empty = request.Free[len(units):], rotationWorkers-len(units)
@@ -30,18 +31,18 @@ func readerInRounds(x *rig, queue string) func() []*broker.Unit {
 			units, again = append(units, reply.Units...), reply.Again
 		}
 		for _, u := range units {
-			request.Settle = append(request.Settle, broker.Settlement{Unit: u})
+			request.Settle = append(request.Settle, model.Settlement{Unit: u})
 		}
 		return units
 	}
 }
 
-func tokensInRounds(options broker.ReceiveOptions) rotationConsumer {
-	return func(x *rig, queue string) func() []*broker.Unit {
-		var held [rotationWorkers][]broker.Delivery
-		return func() (units []*broker.Unit) {
+func tokensInRounds(options model.ReceiveOptions) rotationConsumer {
+	return func(x *rig, queue string) func() []*model.Unit {
+		var held [rotationWorkers][]model.Delivery
+		return func() (units []*model.Unit) {
 			for worker := range held {
-				x.settle(queue, held[worker], broker.Settlement{})
+				x.settle(queue, held[worker], model.Settlement{})
 				got, err := x.b.Receive(x.t.Context(), queue, options)
 				x.ok(err)
 				if held[worker] = got; len(got) > 0 {
@@ -75,8 +76,8 @@ func TestAQuietSessionIsServedWithinTwoTurnsOfEachBusyOne(t *testing.T) {
 		turnLength int
 	}{
 		"reader":       {readerInRounds, int(time.Second / rotationRound)},
-		"lock tokens":  {tokensInRounds(broker.ReceiveOptions{}), 1},
-		"next session": {tokensInRounds(broker.ReceiveOptions{NextSession: true}), 1},
+		"lock tokens":  {tokensInRounds(model.ReceiveOptions{}), 1},
+		"next session": {tokensInRounds(model.ReceiveOptions{NextSession: true}), 1},
 	}
 	loads := map[string]struct {
 		busy, each  int
@@ -138,10 +139,10 @@ func TestConversationsTakeTurnsWithinTheirPriority(t *testing.T) {
 	x.file("to")
 	order, names := "", map[string]string{}
 	for i := range 13 {
-		got := x.receive("to", broker.ReceiveOptions{})
-		x.settle("to", got, broker.Settlement{})
+		got := x.receive("to", model.ReceiveOptions{})
+		x.settle("to", got, model.Settlement{})
 		if i == 0 { // an arrival does not give the group its old place back
-			x.commitEffects([]broker.Effect{{Kind: broker.EffectSend, Conversation: first.Handle}})
+			x.commitEffects([]model.Effect{{Kind: model.EffectSend, Conversation: first.Handle}})
 		}
 		group := got[0].Unit.Group
 		if names[group] == "" {
@@ -158,8 +159,8 @@ func TestNewSessionsDoNotStarveThoseThatHaveHadManyTurns(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	next := func() string {
-		got := x.receive("q", broker.ReceiveOptions{NextSession: true})
-		x.settle("q", got, broker.Settlement{})
+		got := x.receive("q", model.ReceiveOptions{NextSession: true})
+		x.settle("q", got, model.Settlement{})
 		return got[0].Unit.Group
 	}
 	x.sendSessions("busy", 2, 200, false)

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // runRig has a reader that holds a run of the messages 1 to 4 of a session, while 5 to 7 wait.
 type runRig struct {
 	*rig
-	r   broker.Reader
-	req broker.TurnRequest
-	run []*broker.Unit
+	r   model.Reader
+	req model.TurnRequest
+	run []*model.Unit
 }
 
 func newRunRig(t *testing.T, change func(*broker.QueueSettings)) *runRig {
@@ -23,12 +24,12 @@ func newRunRig(t *testing.T, change func(*broker.QueueSettings)) *runRig {
 	x.send("q", 8, broker.Outgoing{SessionID: "s"})
 	x.r, x.req = x.reader("q", 8, 1)
 	x.req.Run = 4
-	head := x.turn(broker.Settlement{Unit: x.turn().Units[0]}).Units[0]
-	x.run = append([]*broker.Unit{head}, head.Following...)
+	head := x.turn(model.Settlement{Unit: x.turn().Units[0]}).Units[0]
+	x.run = append([]*model.Unit{head}, head.Following...)
 	return x
 }
 
-func (x *runRig) turn(settle ...broker.Settlement) broker.TurnReply {
+func (x *runRig) turn(settle ...model.Settlement) model.TurnReply {
 	x.t.Helper()
 	x.req.Settle = settle
 	rep, err := x.r.Turn(x.t.Context(), x.req)
@@ -37,7 +38,7 @@ func (x *runRig) turn(settle ...broker.Settlement) broker.TurnReply {
 }
 
 // end settles the run, receives nothing, and closes the reader.
-func (x *runRig) end(settle []broker.Settlement) (got []broker.Consequence) {
+func (x *runRig) end(settle []model.Settlement) (got []model.Consequence) {
 	x.t.Helper()
 	for i := range settle {
 		settle[i].Unit = x.run[i]
@@ -56,9 +57,9 @@ func (x *runRig) wantWaiting(want string) {
 	x.t.Helper()
 	x.after(time.Hour)
 	var got []string
-	x.drain("q", 1, 1, func(u *broker.Unit) broker.Settlement {
+	x.drain("q", 1, 1, func(u *model.Unit) model.Settlement {
 		got = append(got, u.Messages[0].MessageID+strings.Repeat("*", u.Messages[0].DeliveryCount))
-		return broker.Settlement{}
+		return model.Settlement{}
 	})
 	if waiting := strings.Join(got, " "); waiting != want {
 		x.t.Errorf("waiting: %q, want %q", waiting, want)
@@ -67,16 +68,16 @@ func (x *runRig) wantWaiting(want string) {
 }
 
 func TestARunStopsAtItsFirstUnitThatDoesNotCommit(t *testing.T) {
-	type settlements = []broker.Settlement
-	type results = []broker.Consequence
-	const done, back = broker.Committed, broker.Released
-	var commit broker.Settlement
-	release := broker.Settlement{Verdict: broker.VerdictRelease}
-	rollback := broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Second}
-	with := func(e broker.Effect) broker.Settlement { return broker.Settlement{Effects: []broker.Effect{e}} }
-	send := with(broker.Effect{Kind: broker.EffectSendTo, Queue: "out"})
-	put := func(key string) broker.Settlement {
-		return with(broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, 60)})
+	type settlements = []model.Settlement
+	type results = []model.Consequence
+	const done, back = model.Committed, model.Released
+	var commit model.Settlement
+	release := model.Settlement{Verdict: model.VerdictRelease}
+	rollback := model.Settlement{Verdict: model.VerdictRollback, Pause: time.Second}
+	with := func(e model.Effect) model.Settlement { return model.Settlement{Effects: []model.Effect{e}} }
+	send := with(model.Effect{Kind: model.EffectSendTo, Queue: "out"})
+	put := func(key string) model.Settlement {
+		return with(model.Effect{Kind: model.EffectPutState, Key: key, Value: make([]byte, 60)})
 	}
 	for name, c := range map[string]struct {
 		settle  settlements
@@ -86,11 +87,11 @@ func TestARunStopsAtItsFirstUnitThatDoesNotCommit(t *testing.T) {
 		"all commit":        {settlements{commit, send, commit, commit}, results{done, done, done, done}, "5 6 7"},
 		"none started":      {settlements{release, release, release, release}, results{back, back, back, back}, "1 2 3 4 5 6 7"},
 		"cut short":         {settlements{commit, commit, release, release}, results{done, done, back, back}, "3 4 5 6 7"},
-		"the head fails":    {settlements{rollback, release, release, release}, results{broker.RolledBack, back, back, back}, "1* 2 3 4 5 6 7"},
-		"a follower fails":  {settlements{commit, rollback, release, release}, results{done, broker.RolledBack, back, back}, "2* 3 4 5 6 7"},
-		"a dead letter":     {settlements{commit, {Verdict: broker.VerdictDeadLetter, Reason: "Bad"}, release, release}, results{done, broker.DeadLettered, back, back}, ""},
-		"a commit parks":    {settlements{commit, with(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Bad"}), release, release}, results{done, done, back, back}, ""},
-		"the state adds up": {settlements{put("a"), put("b"), send, rollback}, results{done, broker.Refused, back, back}, "2* 3 4 5 6 7"},
+		"the head fails":    {settlements{rollback, release, release, release}, results{model.RolledBack, back, back, back}, "1* 2 3 4 5 6 7"},
+		"a follower fails":  {settlements{commit, rollback, release, release}, results{done, model.RolledBack, back, back}, "2* 3 4 5 6 7"},
+		"a dead letter":     {settlements{commit, {Verdict: model.VerdictDeadLetter, Reason: "Bad"}, release, release}, results{done, model.DeadLettered, back, back}, ""},
+		"a commit parks":    {settlements{commit, with(model.Effect{Kind: model.EffectDeadLetter, Reason: "Bad"}), release, release}, results{done, done, back, back}, ""},
+		"the state adds up": {settlements{put("a"), put("b"), send, rollback}, results{done, model.Refused, back, back}, "2* 3 4 5 6 7"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -98,7 +99,7 @@ func TestARunStopsAtItsFirstUnitThatDoesNotCommit(t *testing.T) {
 			same(t, "results", x.end(c.settle), c.want)
 			sent := 0
 			for i, s := range c.settle {
-				if c.want[i] == done && len(s.Effects) > 0 && s.Effects[0].Kind == broker.EffectSendTo {
+				if c.want[i] == done && len(s.Effects) > 0 && s.Effects[0].Kind == model.EffectSendTo {
 					sent++
 				}
 			}
@@ -111,7 +112,7 @@ func TestARunStopsAtItsFirstUnitThatDoesNotCommit(t *testing.T) {
 func TestARunOfADeadReaderReturnsInOrderAndUncounted(t *testing.T) {
 	for name, meanwhile := range map[string]func(*runRig){
 		"as handed out":      func(*runRig) {},
-		"after another turn": func(x *runRig) { x.send("q", 1, broker.Outgoing{}); x.turn(broker.Settlement{Unit: x.turn().Units[0]}) },
+		"after another turn": func(x *runRig) { x.send("q", 1, broker.Outgoing{}); x.turn(model.Settlement{Unit: x.turn().Units[0]}) },
 		"after a lost reply": func(x *runRig) { x.wire.loseReply(0, 1); x.turn() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -130,8 +131,8 @@ func TestARunIsSettledOnceWhenItsCallIsLost(t *testing.T) {
 			t.Parallel()
 			x := newRunRig(t, func(*broker.QueueSettings) {})
 			lose(x.wire, 0, 1)
-			got := x.end([]broker.Settlement{{}, {}, {Verdict: broker.VerdictRollback}, {Verdict: broker.VerdictRelease}})
-			same(t, "results", got, []broker.Consequence{broker.Committed, broker.Committed, broker.RolledBack, broker.Released})
+			got := x.end([]model.Settlement{{}, {}, {Verdict: model.VerdictRollback}, {Verdict: model.VerdictRelease}})
+			same(t, "results", got, []model.Consequence{model.Committed, model.Committed, model.RolledBack, model.Released})
 			x.wantWaiting("3* 4 5 6 7")
 		})
 	}
@@ -140,9 +141,9 @@ func TestARunIsSettledOnceWhenItsCallIsLost(t *testing.T) {
 func TestARunUsesUpTheOfferedPlaces(t *testing.T) {
 	x := newRunRig(t, func(*broker.QueueSettings) {})
 	x.req.Free, x.req.Empty = x.req.Free[:2], 2
-	var settle []broker.Settlement
+	var settle []model.Settlement
 	for _, u := range x.run {
-		settle = append(settle, broker.Settlement{Unit: u})
+		settle = append(settle, model.Settlement{Unit: u})
 	}
 	if units := x.turn(settle...).Units; len(units) != 1 || len(units[0].Following) != 1 {
 		t.Errorf("two places got %d runs, the first with %d followers", len(units), len(units[0].Following))
@@ -151,8 +152,8 @@ func TestARunUsesUpTheOfferedPlaces(t *testing.T) {
 
 func TestARunIsNotSplitByTheBudgetOfACall(t *testing.T) {
 	x := newRunRig(t, func(*broker.QueueSettings) {})
-	many := broker.Settlement{Effects: slices.Repeat([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}}, 400)}
-	same(t, "results", x.end([]broker.Settlement{many, many, many, many}), slices.Repeat([]broker.Consequence{broker.Committed}, 4))
+	many := model.Settlement{Effects: slices.Repeat([]model.Effect{{Kind: model.EffectSendTo, Queue: "out"}}, 400)}
+	same(t, "results", x.end([]model.Settlement{many, many, many, many}), slices.Repeat([]model.Consequence{model.Committed}, 4))
 	x.wantWaiting("5 6 7")
 }
 
@@ -174,13 +175,13 @@ func TestACorruptBodyInARunIsDeadLetteredAlone(t *testing.T) {
 	x.r, x.req = x.reader("q", 8, 1)
 	x.req.Run = 4
 	var ids []string
-	var settle []broker.Settlement
+	var settle []model.Settlement
 	for range 10 {
 		units := x.turn(settle...).Units
 		settle = nil
 		for _, head := range units {
-			for _, u := range append([]*broker.Unit{head}, head.Following...) {
-				ids, settle = append(ids, u.Messages[0].MessageID), append(settle, broker.Settlement{Unit: u})
+			for _, u := range append([]*model.Unit{head}, head.Following...) {
+				ids, settle = append(ids, u.Messages[0].MessageID), append(settle, model.Settlement{Unit: u})
 			}
 		}
 	}

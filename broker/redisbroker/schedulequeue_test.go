@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAScheduleSendsItsBodyToAQueueATopicOrAService(t *testing.T) {
@@ -36,7 +37,7 @@ func TestAScheduleSendsItsBodyToAQueueATopicOrAService(t *testing.T) {
 		}
 	}
 	x.audit()
-	for _, bad := range []broker.Schedule{every("e", "to", "q"), every("e", "", ""), {Name: "e", Cron: "@daily", ToQueue: "q", Body: strings.Repeat("x", broker.MaxScheduleBody+1)}} {
+	for _, bad := range []broker.Schedule{every("e", "to", "q"), every("e", "", ""), {Name: "e", Cron: "@daily", ToQueue: "q", Body: strings.Repeat("x", model.MaxScheduleBody+1)}} {
 		if _, err := x.b.Apply(t.Context(), broker.Definitions{Schedules: []broker.Schedule{bad}}, false); !errors.Is(err, broker.ErrInvalid) {
 			t.Errorf("%.80v: got %v", bad, err)
 		}

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/scripts"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -25,7 +26,7 @@ func TestTheScriptsDecideAsGoDoes(t *testing.T) {
 			for _, p := range []int{1, 4, 5, 6} {
 				for _, limits := range [][2]int{{0, 0}, {10, 0}, {0, 5}, {10, 5}, {5, 5}, {1, 1}} {
 					for _, is := range [][2]bool{{false, false}, {true, false}, {false, true}, {true, true}} {
-						want := broker.DecideFailure(d, p, is[0], is[1], limits[0], limits[1])
+						want := model.DecideFailure(d, p, is[0], is[1], limits[0], limits[1])
 						got := evalText(t, c, rule, d, p, record.Flag(is[0]), record.Flag(is[1]), limits[0], limits[1])
 						if got != string(want) {
 							t.Errorf("deliveries %d, rollbacks %d, expired and several %v, limits %v: the script says %q, Go %q", d, p, is, limits, got, want)
@@ -50,7 +51,7 @@ func TestTheScriptsExpireAsGoDoes(t *testing.T) {
 						head.Expires = fmt.Sprint(end.UnixMilli())
 					}
 					want := int64(0)
-					if e := broker.Expiry(at, end, queue); !e.IsZero() {
+					if e := model.Expiry(at, end, queue); !e.IsZero() {
 						want = e.UnixMilli()
 					}
 					if got := evalText(t, c, rule, head.String(), queue.Milliseconds()); got != fmt.Sprint(want) {
@@ -80,7 +81,7 @@ func TestTheScriptsPauseAsGoDoes(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					want := broker.RetryPause(d, r, x).Milliseconds()
+					want := model.RetryPause(d, r, x).Milliseconds()
 					got := evalText(t, c, rule, d, r.Initial.Milliseconds(), r.Max.Milliseconds(), r.Multiplier, r.Jitter, random)
 					if got != fmt.Sprint(want) {
 						t.Errorf("delivery %d, %+v, random %s: the script says %s ms, Go %d ms", d, r, random, got, want)
@@ -96,7 +97,7 @@ func TestTheScriptsBoundAskedPausesAsGoDoes(t *testing.T) {
 		rule := libFunction(t, `return int(asked_pause(tonumber(ARGV[1]), tonumber(ARGV[2])))`)
 		for _, asked := range []time.Duration{0, time.Millisecond, 23 * time.Hour, 24 * time.Hour, 25 * time.Hour, 50 * time.Hour, math.MaxInt64} {
 			for _, most := range []time.Duration{0, time.Hour, 48 * time.Hour} {
-				want := broker.AskedPause(asked, broker.Retry{Max: most}).Milliseconds()
+				want := model.AskedPause(asked, broker.Retry{Max: most}).Milliseconds()
 				if got := evalText(t, c, rule, asked.Milliseconds(), most.Milliseconds()); got != fmt.Sprint(want) {
 					t.Errorf("asked for %v with a greatest pause of %v: the script says %s ms, Go %d ms", asked, most, got, want)
 				}
@@ -113,7 +114,7 @@ func TestTheScriptsBackOffAsGoDoes(t *testing.T) {
 		for n := 1; n <= 8; n++ {
 			p.step(false, "redis HSET {ns/a}:txl B T1|9999999", nil)
 			reply := p.step(true, "txfail a B T1 off", nil)[0]
-			want := fmt.Sprint("reply ", 1_000_000+broker.TransmitBackoff(n).Milliseconds())
+			want := fmt.Sprint("reply ", 1_000_000+model.TransmitBackoff(n).Milliseconds())
 			if reply != want {
 				t.Errorf("refusal %d: got %q, want %q", n, reply, want)
 			}

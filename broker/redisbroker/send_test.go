@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -178,7 +179,7 @@ func TestAGroupHandedOverIsNotHandedOutAgain(t *testing.T) {
 		}
 		held := 0
 		for _, m := range s.Messages {
-			if m.Place == broker.PlaceHeld {
+			if m.Place == model.PlaceHeld {
 				held++
 			}
 		}

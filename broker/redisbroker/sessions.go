@@ -4,19 +4,20 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-// Sessions implements broker.Sessions.
-func (b *Broker) Sessions(ctx context.Context, queue string) ([]broker.SessionInfo, error) {
+// Sessions implements model.Sessions.
+func (b *Broker) Sessions(ctx context.Context, queue string) ([]model.SessionInfo, error) {
 	return b.store.Sessions(ctx, queue)
 }
 
-// SessionState implements broker.Sessions.
+// SessionState implements model.Sessions.
 func (b *Broker) SessionState(ctx context.Context, queue, session string) (broker.GroupState, error) {
 	return b.dialogs.SessionState(ctx, queue, session)
 }
 
-// SetSessionState implements broker.Sessions.
+// SetSessionState implements model.Sessions.
 func (b *Broker) SetSessionState(ctx context.Context, queue, session string, change broker.GroupState) error {
 	return b.dialogs.SetSessionState(ctx, queue, session, change)
 }

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // What it costs to receive and settle messages by their tokens grows with their number, not with its square.
@@ -23,13 +24,13 @@ func TestSettlingCostsInProportion(t *testing.T) {
 		if err := c.ConfigResetStat(t.Context()).Err(); err != nil {
 			t.Fatal(err)
 		}
-		got, err := b.Receive(t.Context(), "q", broker.ReceiveOptions{Max: n})
+		got, err := b.Receive(t.Context(), "q", model.ReceiveOptions{Max: n})
 		if err != nil || len(got) != n {
 			t.Fatalf("%d of %d messages, %v", len(got), n, err)
 		}
-		settled := make([]broker.TokenSettlement, n)
+		settled := make([]model.TokenSettlement, n)
 		for i, d := range got {
-			settled[i] = broker.TokenSettlement{Token: d.Token, Settlement: broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}}
+			settled[i] = model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}}
 		}
 		results, err := b.SettleMany(t.Context(), "q", settled)
 		if err != nil || len(results) != n {

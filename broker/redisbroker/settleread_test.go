@@ -9,18 +9,19 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/turn"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
 // sending is committing with a message to the queue done for each unit; the last of several units becomes a dead letter instead.
-func sending(units []*broker.Unit) broker.TurnRequest {
+func sending(units []*model.Unit) model.TurnRequest {
 	req := committing(units)
 	for i := range req.Settle {
 		if i > 0 && i == len(units)-1 {
-			req.Settle[i].Verdict, req.Settle[i].Reason = broker.VerdictDeadLetter, "Last"
+			req.Settle[i].Verdict, req.Settle[i].Reason = model.VerdictDeadLetter, "Last"
 			continue
 		}
-		req.Settle[i].Effects = []broker.Effect{{Kind: broker.EffectSendTo, Queue: "done", Message: broker.Outgoing{Body: units[i].Messages[0].Body}}}
+		req.Settle[i].Effects = []model.Effect{{Kind: model.EffectSendTo, Queue: "done", Message: broker.Outgoing{Body: units[i].Messages[0].Body}}}
 	}
 	return req
 }
@@ -101,12 +102,12 @@ func withBody(all []string) (kept []string) {
 }
 
 // turnOf makes a turn whose settlements must be done, and returns what it hands out.
-func turnOf(t *testing.T, r *turn.Reader, req broker.TurnRequest) []*broker.Unit {
+func turnOf(t *testing.T, r *turn.Reader, req model.TurnRequest) []*model.Unit {
 	t.Helper()
 	rep, err := r.Turn(t.Context(), req)
 	for i := range rep.Results {
 		err = errors.Join(err, rep.Results[i].Err)
-		if got := rep.Results[i].Consequence; (got == broker.DeadLettered) != (req.Settle[i].Verdict == broker.VerdictDeadLetter) {
+		if got := rep.Results[i].Consequence; (got == model.DeadLettered) != (req.Settle[i].Verdict == model.VerdictDeadLetter) {
 			t.Errorf("settled as %v came to %v", req.Settle[i].Verdict, got)
 		}
 	}

@@ -8,20 +8,21 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
-func open(t *testing.T, b *redisbroker.Broker, q string, slots int) broker.Reader {
+func open(t *testing.T, b *redisbroker.Broker, q string, slots int) model.Reader {
 	t.Helper()
-	r, err := b.OpenReader(context.Background(), q, broker.ReaderOptions{Slots: slots, Limit: 100})
+	r, err := b.OpenReader(context.Background(), q, model.ReaderOptions{Slots: slots, Limit: 100})
 	if err != nil || r == nil {
 		t.Fatalf("open reader: %v %v", r, err)
 	}
 	return r
 }
 
-func take(t *testing.T, r broker.Reader, n, top int, settle ...broker.Settlement) broker.TurnReply {
+func take(t *testing.T, r model.Reader, n, top int, settle ...model.Settlement) model.TurnReply {
 	t.Helper()
-	req := broker.TurnRequest{Settle: settle, Top: top, Empty: n}
+	req := model.TurnRequest{Settle: settle, Top: top, Empty: n}
 	for i := range n {
 		req.Free = append(req.Free, i)
 	}
@@ -39,10 +40,10 @@ func take(t *testing.T, r broker.Reader, n, top int, settle ...broker.Settlement
 	return rep
 }
 
-func commits(us []*broker.Unit, effects ...broker.Effect) []broker.Settlement {
-	var out []broker.Settlement
+func commits(us []*model.Unit, effects ...model.Effect) []model.Settlement {
+	var out []model.Settlement
 	for _, u := range us {
-		out = append(out, broker.Settlement{Unit: u, Effects: effects})
+		out = append(out, model.Settlement{Unit: u, Effects: effects})
 	}
 	return out
 }
@@ -117,7 +118,7 @@ func answerAndEnd(t *testing.T, b *redisbroker.Broker) (conversation string) {
 		t.Fatalf("got %+v", m)
 	}
 	clean(t, b)
-	reply := broker.Effect{Kind: broker.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Body: []byte("re")}}
+	reply := model.Effect{Kind: model.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Body: []byte("re")}}
 	rep = take(t, r, 2, 2, commits(rep.Units, reply)...)
 	if rep.Results[0].Err != nil {
 		t.Fatal(rep.Results[0].Err)
@@ -137,7 +138,7 @@ func answerAndEnd(t *testing.T, b *redisbroker.Broker) (conversation string) {
 	if fmt.Sprint(got) != "[m1 m2]" {
 		t.Fatalf("got %v, want [m1 m2]", got)
 	}
-	end := broker.Effect{Kind: broker.EffectEnd, Conversation: m.Conversation}
+	end := model.Effect{Kind: model.EffectEnd, Conversation: m.Conversation}
 	rep = take(t, r, 2, 2, commits(rep.Units, end)...)
 	if rep.Results[0].Err != nil {
 		t.Fatal(rep.Results[0].Err)
@@ -150,29 +151,29 @@ func answerAndEnd(t *testing.T, b *redisbroker.Broker) (conversation string) {
 func receiveTheEnd(t *testing.T, b *redisbroker.Broker, conversation string) {
 	t.Helper()
 	ctx := t.Context()
-	d, err := b.Receive(ctx, "a", broker.ReceiveOptions{Max: 5, Top: 5})
+	d, err := b.Receive(ctx, "a", model.ReceiveOptions{Max: 5, Top: 5})
 	if err != nil || len(d) != 2 || len(d[0].Unit.Messages) != 1 || d[1].Unit.Messages[0].Kind != broker.KindEndDialog {
 		t.Fatalf("%+v %v", d, err)
 	}
 	if _, err := b.SendOn(ctx, conversation, broker.Outgoing{}); !errors.Is(err, broker.ErrConversationEnded) {
 		t.Fatalf("send in DI: %v", err)
 	}
-	if err := b.End(ctx, conversation, broker.Ending{}, 0); !errors.Is(err, broker.ErrGroupLocked) {
+	if err := b.End(ctx, conversation, model.Ending{}, 0); !errors.Is(err, broker.ErrGroupLocked) {
 		t.Fatalf("end while locked: %v", err)
 	}
-	if _, err := b.Settle(ctx, "a", d[0].Token, broker.Settlement{}); err != nil {
+	if _, err := b.Settle(ctx, "a", d[0].Token, model.Settlement{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Settle(ctx, "a", d[0].Token, broker.Settlement{}); !errors.Is(err, broker.ErrLockLost) {
+	if _, err := b.Settle(ctx, "a", d[0].Token, model.Settlement{}); !errors.Is(err, broker.ErrLockLost) {
 		t.Fatalf("settle twice: %v", err)
 	}
-	if err := b.End(ctx, conversation, broker.Ending{}, 0); !errors.Is(err, broker.ErrGroupLocked) {
+	if err := b.End(ctx, conversation, model.Ending{}, 0); !errors.Is(err, broker.ErrGroupLocked) {
 		t.Fatalf("end while the second is locked: %v", err)
 	}
-	if _, err := b.Settle(ctx, "a", d[1].Token, broker.Settlement{}); err != nil {
+	if _, err := b.Settle(ctx, "a", d[1].Token, model.Settlement{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := b.End(ctx, conversation, broker.Ending{}, 0); err != nil {
+	if err := b.End(ctx, conversation, model.Ending{}, 0); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -197,10 +198,10 @@ func TestFiveRollbacksTurnTheQueueOff(t *testing.T) {
 			if len(rep.Units) != 1 || rep.Units[0].Messages[0].DeliveryCount != i-1 {
 				t.Fatalf("attempt %d: %+v", i, rep)
 			}
-			rep = take(t, r, 1, 1, broker.Settlement{Unit: rep.Units[0], Verdict: broker.VerdictRollback, FailReason: "HandlerError", FailText: "no", Pause: -1})
+			rep = take(t, r, 1, 1, model.Settlement{Unit: rep.Units[0], Verdict: model.VerdictRollback, FailReason: "HandlerError", FailText: "no", Pause: -1})
 			clean(t, b)
 		}
-		if rep.Results[0].Consequence != broker.QueueTurned || !rep.Off || len(rep.Units) != 0 {
+		if rep.Results[0].Consequence != model.QueueTurned || !rep.Off || len(rep.Units) != 0 {
 			t.Fatalf("%+v", rep)
 		}
 		var events []broker.Event

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -30,7 +31,7 @@ func restartFromSnapshot(t testing.TB, s *redistest.Server) {
 func settleAroundADeletedEntry(x *rig) (stream string) {
 	x.send("q", 8, broker.Outgoing{SessionID: "a"})
 	x.send("q", 1, broker.Outgoing{SessionID: "b"})
-	x.settle("q", x.receive("q", broker.ReceiveOptions{Session: "b"}), broker.Settlement{})
+	x.settle("q", x.receive("q", model.ReceiveOptions{Session: "b"}), model.Settlement{})
 	if got := x.drain("q", 1, 8, alwaysCommit); len(got) != 8 {
 		x.t.Fatalf("committed %v", got)
 	}

@@ -8,13 +8,14 @@ import (
 
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 )
 
 // receiveAs is a receive by a worker process.
-func (x *rig) receiveAs(process, queue string, want int) []broker.Delivery {
+func (x *rig) receiveAs(process, queue string, want int) []model.Delivery {
 	x.t.Helper()
-	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, broker.ReceiveOptions{Max: 200, Lock: time.Minute})
+	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, model.ReceiveOptions{Max: 200, Lock: time.Minute})
 	x.ok(err)
 	if len(got) != want {
 		x.t.Fatalf("%q got %d messages of %s, want %d", process, len(got), queue, want)
@@ -61,13 +62,13 @@ func TestAProcessStartsWithOneSuspectOverAllQueues(t *testing.T) {
 	x.receiveAs("a", "other", 0)
 	x.send("q", 2, broker.Outgoing{})
 	x.after(time.Second)
-	x.settle("q", x.receiveAs("a", "q", 2), broker.Settlement{}) // new messages go on
+	x.settle("q", x.receiveAs("a", "q", 2), model.Settlement{}) // new messages go on
 	x.after(time.Second)
 	x.receiveAs("b", "q", 1) // and so do other processes
 	x.wantDeliveryCounts("q", 2, 2, 2)
 	x.audit()
 
-	x.settle("q", first, broker.Settlement{})
+	x.settle("q", first, model.Settlement{})
 	x.receiveAs("a", "other", 2)
 	x.after(time.Second)
 	x.receiveAs("", "other", 1) // a receiver that is no worker gets what it asks for
@@ -117,15 +118,15 @@ func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 	x.send("q", 3, broker.Outgoing{})
 	x.crashWith(3, "q")
 	x.crashWith(3, "q")
-	var admitted []broker.Delivery
+	var admitted []model.Delivery
 	for _, process := range []string{"a", "b", "c"} { // an admission ends with its delivery
 		admitted = append(admitted, x.receiveAs(process, "q", 1)...)
 		x.after(time.Second)
 	}
-	x.settle("q", admitted, broker.Settlement{Verdict: broker.VerdictRelease})
-	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", broker.ReaderOptions{Slots: 3})
+	x.settle("q", admitted, model.Settlement{Verdict: model.VerdictRelease})
+	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", model.ReaderOptions{Slots: 3})
 	x.ok(err)
-	reply, err := r.Turn(t.Context(), broker.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
+	reply, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
 	x.ok(err)
 	if len(reply.Units) != 1 || !reply.Again {
 		t.Fatalf("got %d units, again %v", len(reply.Units), reply.Again)
@@ -151,7 +152,7 @@ func (x *rig) completeRounds(process string, sizes ...int) {
 	for _, size := range sizes {
 		running := x.receiveAs(process, "q", size)
 		x.after(6 * time.Second)
-		x.settle("q", running, broker.Settlement{})
+		x.settle("q", running, model.Settlement{})
 	}
 }
 
@@ -164,9 +165,9 @@ func TestAHundredHealthySuspectsTakeSevenRounds(t *testing.T) {
 	})
 	t.Run("a reader", func(t *testing.T) {
 		x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
-		r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", broker.ReaderOptions{Slots: 100, Lease: time.Hour})
+		r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", model.ReaderOptions{Slots: 100, Lease: time.Hour})
 		x.ok(err)
-		request := broker.TurnRequest{Empty: 100}
+		request := model.TurnRequest{Empty: 100}
 		for slot := range 100 {
 			request.Free = append(request.Free, slot)
 		}
@@ -180,7 +181,7 @@ func TestAHundredHealthySuspectsTakeSevenRounds(t *testing.T) {
 				t.Fatalf("a round has %d suspects, want %d", len(reply.Units), want)
 			}
 			for _, u := range reply.Units {
-				request.Settle = append(request.Settle, broker.Settlement{Unit: u})
+				request.Settle = append(request.Settle, model.Settlement{Unit: u})
 			}
 			x.after(6 * time.Second)
 			x.info("q") // ends the pauses, which maintenance does only once it is notified
@@ -208,13 +209,13 @@ func TestOnlyASecondAttemptThatIsTheLastRunsBesideOtherSuspects(t *testing.T) {
 	x.configure("other", func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	x.send("other", 3, broker.Outgoing{})
 	x.crashWith(3, "other")
-	x.settle("other", x.receiveAs("a", "other", 1), broker.Settlement{})
+	x.settle("other", x.receiveAs("a", "other", 1), model.Settlement{})
 	x.completeRounds("a", 1)
 	last := x.receiveAs("a", "q", 1)
 	x.receiveAs("a", "other", 0)
-	x.settle("q", last, broker.Settlement{})
+	x.settle("q", last, model.Settlement{})
 	x.after(time.Second)
-	x.settle("other", x.receiveAs("a", "other", 2)[1:], broker.Settlement{})
+	x.settle("other", x.receiveAs("a", "other", 2)[1:], model.Settlement{})
 	x.receiveAs("a", "q", 0)
 }
 
@@ -223,8 +224,8 @@ func TestRoomForSuspectsEndsTheirPauses(t *testing.T) {
 	x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
 	x.completeRounds("a", 1, 2, 4, 8)
 	running := x.receiveAs("a", "q", 16)
-	x.settle("q", running[1:], broker.Settlement{})
-	x.settle("q", running[:1], broker.Settlement{Verdict: broker.VerdictRelease}) // the only one that does not pause
+	x.settle("q", running[1:], model.Settlement{})
+	x.settle("q", running[:1], model.Settlement{Verdict: model.VerdictRelease}) // the only one that does not pause
 	x.receiveAs("a", "q", 1)
 	x.receiveAs("a", "q", 31)
 	x.audit()
@@ -233,7 +234,7 @@ func TestRoomForSuspectsEndsTheirPauses(t *testing.T) {
 func TestTheWaitOfASuspectIsNamed(t *testing.T) {
 	t.Parallel()
 	x := twiceCrashed(t, 3, func(q *broker.QueueSettings) { q.Jobs, q.OnDeadLetter = broker.DefaultJobs(), "park" })
-	x.settle("q", x.receiveAs("a", "q", 1), broker.Settlement{Verdict: broker.VerdictRollback, Pause: time.Minute}) // an ordinary backoff
+	x.settle("q", x.receiveAs("a", "q", 1), model.Settlement{Verdict: model.VerdictRollback, Pause: time.Minute}) // an ordinary backoff
 	info := x.info("q")
 	if held := bottleneck.Find(&info, nil, true); held == nil || held.Limit != bottleneck.Suspects || !strings.HasPrefix(held.Detail, "2 suspects") {
 		t.Errorf("held back by %+v", held)
@@ -264,7 +265,7 @@ func TestNoMessageOvertakesTheWaitingSuspectOfItsSession(t *testing.T) {
 	x.send("q", 1, broker.Outgoing{SessionID: "s"})
 	x.crashWith(2, "q")
 	x.send("q", 1, broker.Outgoing{SessionID: "s"})
-	got, err := x.b.Receive(workernote.ForProcess(t.Context(), "a"), "q", broker.ReceiveOptions{Max: 5, Top: 5})
+	got, err := x.b.Receive(workernote.ForProcess(t.Context(), "a"), "q", model.ReceiveOptions{Max: 5, Top: 5})
 	x.ok(err)
 	if len(got) != 1 || got[0].Unit.Group != "" {
 		t.Errorf("got %d messages, want only the plain one", len(got))

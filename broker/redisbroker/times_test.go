@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 // TestObserveScriptsTellsOfEachCall: of single calls, and of those in a transaction, as turns of plain messages are.
@@ -28,7 +29,7 @@ func TestObserveScriptsTellsOfEachCall(t *testing.T) {
 			if _, err := b.Send(t.Context(), "a", broker.Outgoing{}); err != nil {
 				t.Fatal(err)
 			}
-			take(t, r, 0, 1, broker.Settlement{Unit: take(t, r, 1, 1).Units[0]})
+			take(t, r, 0, 1, model.Settlement{Unit: take(t, r, 1, 1).Units[0]})
 		}
 		mu.Lock()
 		defer mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -39,11 +40,11 @@ func wantUsable(t *testing.T, opt Options) {
 		if _, err := b.Send(t.Context(), n, broker.Outgoing{Body: []byte("x")}); err != nil {
 			t.Fatal(err)
 		}
-		got, err := b.Receive(t.Context(), n, broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := b.Receive(t.Context(), n, model.ReceiveOptions{Max: 1, Top: 1})
 		if err != nil || len(got) != 1 {
 			t.Fatalf("received %v from %s, %v", got, n, err)
 		}
-		if _, err := b.Settle(t.Context(), n, got[0].Token, broker.Settlement{Unit: got[0].Unit}); err != nil {
+		if _, err := b.Settle(t.Context(), n, got[0].Token, model.Settlement{Unit: got[0].Unit}); err != nil {
 			t.Fatal(err)
 		}
 	}

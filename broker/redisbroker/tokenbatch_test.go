@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestABatchOfTokensTakesOneCallToReceiveAndOneToSettle(t *testing.T) {
 	t.Parallel()
 	const size = 64
-	for name, opt := range map[string]broker.ReceiveOptions{
+	for name, opt := range map[string]model.ReceiveOptions{
 		"plain":    {Max: size},
 		"sessions": {Max: size, NextSession: true, MaxSessions: size},
 	} {
@@ -19,7 +20,7 @@ func TestABatchOfTokensTakesOneCallToReceiveAndOneToSettle(t *testing.T) {
 			for i := range 2 * size {
 				x.send("q", 1, broker.Outgoing{SessionID: sessionIf(opt.NextSession, i)})
 			}
-			commit := broker.Settlement{Verdict: broker.VerdictCommit}
+			commit := model.Settlement{Verdict: model.VerdictCommit}
 			x.settle("q", x.receive("q", opt), commit) // loads the scripts, and finds the backlog
 
 			x.ok(x.server().ConfigResetStat(t.Context()).Err())
@@ -41,8 +42,8 @@ func TestAReceiveFromABacklogFindsExpiredLocks(t *testing.T) {
 	x := newRig(t, nil)
 	x.configure("q", func(q *broker.QueueSettings) { q.Retry.Initial = 0 })
 	x.send("q", 40, broker.Outgoing{})
-	x.receive("q", broker.ReceiveOptions{Max: 20, Lock: 10 * time.Millisecond})
+	x.receive("q", model.ReceiveOptions{Max: 20, Lock: 10 * time.Millisecond})
 	x.clock.Add(11) // too little for the last promotion to be old
-	x.receive("q", broker.ReceiveOptions{Max: 40})
+	x.receive("q", model.ReceiveOptions{Max: 40})
 	x.audit()
 }

@@ -17,13 +17,14 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
 const (
 	floodMemory = 16 << 20
-	floodBody   = floodSchedules * broker.MaxScheduleBody
+	floodBody   = floodSchedules * model.MaxScheduleBody
 	stalled     = "t/Subscriptions/stalled"
 )
 
@@ -46,7 +47,7 @@ var waysIn = []wayIn{
 		return broker.SendOptions{IdempotencyKey: id, AnyContent: true, StoreWhileOff: true, ForgetOnPurge: true}
 	})},
 	{name: "duplicate detection", topic: func(q *broker.QueueSettings) { q.DetectDuplicates = true }, offer: sendingTo("t", 0)},
-	{name: "rule that reads the number", uses: "append.lua", topic: func(q *broker.QueueSettings) { q.Topic.FilterDialect = broker.DialectAzure }, offer: sendingTo("t", 0)},
+	{name: "rule that reads the number", uses: "append.lua", topic: func(q *broker.QueueSettings) { q.Topic.FilterDialect = model.DialectAzure }, offer: sendingTo("t", 0)},
 	{name: "short delay", uses: "due.lua lazy/scheduled.lua", offer: sendingTo("t", time.Millisecond)},
 	{name: "long delay", topic: func(q *broker.QueueSettings) { q.MaxSize = record.RelayBytes }, offer: sendingTo("t", time.Hour)},
 	{name: "commit", uses: "lazy/effects.lua", offer: sendingTo("source", 0), advance: passOn},
@@ -55,7 +56,7 @@ var waysIn = []wayIn{
 	{
 		name: "forwarded dead letter", uses: "adopt.lua", source: func(q *broker.QueueSettings) { q.ForwardDeadTo = "t" }, offer: sendingTo("source", 0),
 		advance: func(x *rig) {
-			x.settleAtSource(func(*broker.Message) broker.Settlement { return broker.Settlement{Verdict: broker.VerdictDeadLetter} })
+			x.settleAtSource(func(*broker.Message) model.Settlement { return model.Settlement{Verdict: model.VerdictDeadLetter} })
 		},
 	},
 	{name: "resubmitted commit", uses: "lazy/again.lua", offer: sendingTo("source", 0), advance: func(x *rig) {
@@ -174,13 +175,13 @@ func (way wayIn) drain(x *rig, count int) (arrived []string) {
 	}
 	x.after(2 * time.Hour)
 	for idle := 0; idle < 20 && len(arrived) <= count; idle++ {
-		got, err := x.b.Receive(x.t.Context(), stalled, broker.ReceiveOptions{Max: 10})
+		got, err := x.b.Receive(x.t.Context(), stalled, model.ReceiveOptions{Max: 10})
 		x.ok(err)
 		for _, d := range got {
 			arrived = append(arrived, d.Unit.Messages[0].MessageID)
 		}
 		if len(got) > 0 {
-			x.settle(stalled, got, broker.Settlement{})
+			x.settle(stalled, got, model.Settlement{})
 			idle = 0
 		} else if (x.info("source").ForwardDeadTo != "" || !x.resubmitFirst()) && way.advance != nil {
 			way.advance(x)
@@ -236,7 +237,7 @@ func runningSchedules(isRuntime, isByHand bool) func(*rig, broker.Outgoing) (str
 func (x *rig) defineSchedules(isRuntime bool, cron string) {
 	var file broker.Definitions
 	for i := range floodSchedules {
-		s := broker.Schedule{Name: fmt.Sprintf("s%02d", i), Cron: cron, ToQueue: "t", Body: strings.Repeat("x", broker.MaxScheduleBody)}
+		s := broker.Schedule{Name: fmt.Sprintf("s%02d", i), Cron: cron, ToQueue: "t", Body: strings.Repeat("x", model.MaxScheduleBody)}
 		if !isRuntime {
 			file.Schedules = append(file.Schedules, s)
 			continue
@@ -256,14 +257,14 @@ func (x *rig) allSchedules() []broker.ScheduleInfo {
 
 // passOn is a handler of the queue source that sends its message to the topic.
 func passOn(x *rig) {
-	x.settleAtSource(func(m *broker.Message) broker.Settlement {
-		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "t", Message: broker.Outgoing{MessageID: m.MessageID, Body: m.Body}}}}
+	x.settleAtSource(func(m *broker.Message) model.Settlement {
+		return model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "t", Message: broker.Outgoing{MessageID: m.MessageID, Body: m.Body}}}}
 	})
 }
 
 // settleAtSource settles the next message of the queue source, unless that is empty or held back.
-func (x *rig) settleAtSource(decide func(*broker.Message) broker.Settlement) {
-	got, err := x.b.Receive(x.t.Context(), "source", broker.ReceiveOptions{})
+func (x *rig) settleAtSource(decide func(*broker.Message) model.Settlement) {
+	got, err := x.b.Receive(x.t.Context(), "source", model.ReceiveOptions{})
 	x.ok(err)
 	if len(got) > 0 {
 		x.settle("source", got, decide(&got[0].Unit.Messages[0]))

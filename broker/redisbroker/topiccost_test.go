@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 const burstSize = 600
@@ -64,7 +65,7 @@ func TestAKeyedSendToATopicCostsNoMoreInABurst(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ dialect, rule string }{
 		"fanned out at once":        {"", "1 = 1"},
-		"stored at the topic first": {broker.DialectAzure, "sys.SequenceNumber > 0"},
+		"stored at the topic first": {model.DialectAzure, "sys.SequenceNumber > 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := topicRig(t, c.dialect, c.rule)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -39,9 +40,9 @@ func TestTheTrailIsBounded(t *testing.T) {
 			}
 			now := time.Now().UTC().Truncate(time.Millisecond)
 			want := []broker.Step{
-				{Kind: broker.StepAttempt, At: now, Queue: "a", MessageID: "m 1", Number: 7, Attempt: 2, Outcome: "rolled_back", Reason: "HostCrash", Text: "no | 100%\n"},
-				{Kind: broker.StepSend, At: now, Queue: "b", MessageID: "m2", SpanID: "s", Sent: []broker.SentStep{{To: "c", SpanID: "t"}}},
-				{Kind: broker.StepAttempt, At: now, Queue: "b/$DeadLetterQueue", MessageID: "m3"},
+				{Kind: model.StepAttempt, At: now, Queue: "a", MessageID: "m 1", Number: 7, Attempt: 2, Outcome: "rolled_back", Reason: "HostCrash", Text: "no | 100%\n"},
+				{Kind: model.StepSend, At: now, Queue: "b", MessageID: "m2", SpanID: "s", Sent: []broker.SentStep{{To: "c", SpanID: "t"}}},
+				{Kind: model.StepAttempt, At: now, Queue: "b/$DeadLetterQueue", MessageID: "m3"},
 			}
 			if err := b.KeepSteps(t.Context(), want); err != nil {
 				t.Fatal(err)
@@ -54,14 +55,14 @@ func TestTheTrailIsBounded(t *testing.T) {
 			}
 			many := make([]broker.Step, 1500)
 			for i := range many {
-				many[i] = broker.Step{Kind: broker.StepAttempt, At: now, Queue: "a", MessageID: fmt.Sprint(i)}
+				many[i] = broker.Step{Kind: model.StepAttempt, At: now, Queue: "a", MessageID: fmt.Sprint(i)}
 			}
 			for range 12 {
 				if err := b.KeepSteps(t.Context(), many); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if got := len(steps(t, b, time.Time{})); got < broker.KeptSteps || got > broker.KeptSteps+3*len(many) {
+			if got := len(steps(t, b, time.Time{})); got < model.KeptSteps || got > model.KeptSteps+3*len(many) {
 				t.Errorf("of 18,000 steps %d are kept", got)
 			}
 			latest, err := b.LatestSteps(t.Context(), "a", 10)
@@ -71,7 +72,7 @@ func TestTheTrailIsBounded(t *testing.T) {
 					t.Errorf("failures after 18,000 commits: %v (-want +got):\n%s", err, d)
 				}
 			}
-			if left, err := b.conn.Redis().PTTL(t.Context(), b.conn.Keys().Prefix("a")+"trail").Result(); err != nil || left <= 0 || left > broker.KeptFor {
+			if left, err := b.conn.Redis().PTTL(t.Context(), b.conn.Keys().Prefix("a")+"trail").Result(); err != nil || left <= 0 || left > model.KeptFor {
 				t.Errorf("the steps go after %v (%v), want 24 h", left, err)
 			}
 		})
@@ -94,7 +95,7 @@ func TestCommitsEvictNoEndingOfAMessageThatHasFailed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	commit := broker.Step{Kind: broker.StepAttempt, At: now, Queue: "a", Attempt: 1, Outcome: "committed"}
+	commit := broker.Step{Kind: model.StepAttempt, At: now, Queue: "a", Attempt: 1, Outcome: "committed"}
 	retry, resubmit, batch := commit, commit, commit
 	retry.Attempt, resubmit.Resubmitted, batch.Batch = 2, 1, make([]broker.BatchedMessage, 999)
 	keep(retry, resubmit)
@@ -121,7 +122,7 @@ func TestOneBatchEvictsOnlyItsShareOfTheTrail(t *testing.T) {
 	if _, err := b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("a", false)}}, false); err != nil {
 		t.Fatal(err)
 	}
-	commit := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "a", Attempt: 1, Outcome: "committed"}
+	commit := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "a", Attempt: 1, Outcome: "committed"}
 	batch := commit
 	batch.Batch = make([]broker.BatchedMessage, 99)
 	for _, kept := range [][]broker.Step{slices.Repeat([]broker.Step{commit}, 3000), {batch}, {batch}} { // calls trim by count and by age in turns

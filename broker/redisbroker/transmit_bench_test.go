@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,7 +22,7 @@ func BenchmarkTransmissionBetweenSlots(b *testing.B) {
 				waiting(b, fx.b, kind, b.N)
 				b.ResetTimer()
 				for moved := 0; moved < b.N; {
-					var rep broker.MaintenanceReport
+					var rep model.MaintenanceReport
 					if _, err := fx.b.transmitAll(b.Context(), fx.b.conn.Keys().Prefix("home"), &rep); err != nil {
 						b.Fatal(err)
 					}
@@ -35,15 +36,15 @@ func BenchmarkTransmissionBetweenSlots(b *testing.B) {
 // waiting has n messages wait on home for work.
 func waiting(t testing.TB, b *Broker, kind string, n int) {
 	t.Helper()
-	effects := make([]broker.Effect, 0, 1000)
+	effects := make([]model.Effect, 0, 1000)
 	handle := ""
 	if kind == "dialog" {
 		handle = begin(t, b)
 	}
 	for i := range n {
-		e := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{Body: []byte("a message of some length")}}
+		e := model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{Body: []byte("a message of some length")}}
 		if handle != "" {
-			e = broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: e.Message}
+			e = model.Effect{Kind: model.EffectSend, Conversation: handle, Message: e.Message}
 		}
 		if effects = append(effects, e); len(effects) == cap(effects) || i == n-1 {
 			if _, err := b.dialogs.Work(t.Context(), "home", effects...); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -97,7 +98,7 @@ func wantEvents(t *testing.T, b *Broker, queue, kind, fields string, want ...str
 func sendLater(t *testing.T, b *Broker, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
-		e := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: id, Body: []byte(id)}}
+		e := model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: id, Body: []byte(id)}}
 		if _, err := b.dialogs.Work(t.Context(), "home", e); err != nil {
 			t.Fatal(err)
 		}

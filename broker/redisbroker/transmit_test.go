@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/internal/brokertest"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -88,7 +89,7 @@ func setStatus(t *testing.T, b *Broker, queue string, s broker.QueueStatus) {
 }
 
 // transmitAll moves on what waits in the transmission streams of a queue. It returns when to look again (ms; 0: nothing waits).
-func (b *Broker) transmitAll(ctx context.Context, prefix string, rep *broker.MaintenanceReport) (int64, error) {
+func (b *Broker) transmitAll(ctx context.Context, prefix string, rep *model.MaintenanceReport) (int64, error) {
 	targets, err := b.transmitter.Targets(ctx, prefix)
 	var next int64
 	for _, t := range targets {
@@ -106,7 +107,7 @@ func (b *Broker) transmitAll(ctx context.Context, prefix string, rep *broker.Mai
 // transmitHome makes one pass of the transmitter over what waits on home.
 func transmitHome(t *testing.T, b *Broker) {
 	t.Helper()
-	if _, err := b.transmitAll(t.Context(), b.conn.Keys().Prefix("home"), &broker.MaintenanceReport{}); err != nil {
+	if _, err := b.transmitAll(t.Context(), b.conn.Keys().Prefix("home"), &model.MaintenanceReport{}); err != nil {
 		t.Fatal(err)
 	}
 }

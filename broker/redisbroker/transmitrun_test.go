@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -31,7 +32,7 @@ func TestARunOfATransmissionArrivesOnceWhereverItIsCut(t *testing.T) {
 				id := fmt.Sprintf("m%d.%d", cut, i)
 				want = append(want, id)
 				say(t, b, e.Handle, id)
-				if _, err := b.dialogs.Work(ctx, "a", broker.Effect{Kind: broker.EffectSendTo, Queue: "q", Message: withID(id)}); err != nil {
+				if _, err := b.dialogs.Work(ctx, "a", model.Effect{Kind: model.EffectSendTo, Queue: "q", Message: withID(id)}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -39,7 +40,7 @@ func TestARunOfATransmissionArrivesOnceWhereverItIsCut(t *testing.T) {
 			setStatus(t, b, "b", broker.QueueActive)
 			p.CutReply(redistest.Nth(cut+1, redistest.Command("EVALSHA")))
 			redistest.Eventually(t, "all is transmitted", func() bool {
-				_, err := b.transmitAll(ctx, b.conn.Keys().Prefix("a"), &broker.MaintenanceReport{})
+				_, err := b.transmitAll(ctx, b.conn.Keys().Prefix("a"), &model.MaintenanceReport{})
 				info, look := b.Queue(ctx, "a")
 				return err == nil && look == nil && info.Counts.Transmission == 0
 			})

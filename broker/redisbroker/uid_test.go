@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // takeUID receives the next message of a path, settles it and returns its uid and sequence number.
-func (x *rig) takeUID(path string, verdict broker.Verdict) (uid string, seq int64) {
+func (x *rig) takeUID(path string, verdict model.Verdict) (uid string, seq int64) {
 	x.t.Helper()
-	got := x.receive(path, broker.ReceiveOptions{})
-	x.settle(path, got, broker.Settlement{Verdict: verdict, Reason: "Test"})
+	got := x.receive(path, model.ReceiveOptions{})
+	x.settle(path, got, model.Settlement{Verdict: verdict, Reason: "Test"})
 	m := &got[0].Unit.Messages[0]
 	for name := range m.Properties {
 		if strings.Contains(name, "uid") {
@@ -50,7 +51,7 @@ func TestUIDSurvivesEveryMove(t *testing.T) {
 			if stored := waiting[0].StoredUID != ""; first == second || stored != (patch == nil) {
 				t.Fatalf("uids %q and %q, stored: %v", first, second, stored)
 			}
-			want := func(after, path string, verdict broker.Verdict, uid string) int64 {
+			want := func(after, path string, verdict model.Verdict, uid string) int64 {
 				t.Helper()
 				got, seq := x.takeUID(path, verdict)
 				if got != uid {
@@ -58,18 +59,18 @@ func TestUIDSurvivesEveryMove(t *testing.T) {
 				}
 				return seq
 			}
-			want("the send", "q", broker.VerdictRollback, first)
-			seq := want("a retry", "q", broker.VerdictDeadLetter, first)
-			want("dead-lettering", "q/$DeadLetterQueue", broker.VerdictRelease, first)
+			want("the send", "q", model.VerdictRollback, first)
+			seq := want("a retry", "q", model.VerdictDeadLetter, first)
+			want("dead-lettering", "q/$DeadLetterQueue", model.VerdictRelease, first)
 			x.after(time.Second)
 			x.resubmitOne("q", seq)
 			x.configure("q", func(q *broker.QueueSettings) { q.ForwardTo = "out" })
 			x.configure("out", func(q *broker.QueueSettings) { q.ForwardDeadTo = "from" })
 			x.after(5 * time.Second)
-			want("forwarding", "out", broker.VerdictCommit, second)
-			want("a resubmit and forwarding", "out", broker.VerdictDeadLetter, first)
+			want("forwarding", "out", model.VerdictCommit, second)
+			want("a resubmit and forwarding", "out", model.VerdictDeadLetter, first)
 			x.after(5 * time.Second)
-			want("forwarding as a dead letter", "from", broker.VerdictCommit, first)
+			want("forwarding as a dead letter", "from", model.VerdictCommit, first)
 			x.audit()
 		})
 	}
@@ -79,10 +80,10 @@ func TestAnEditGivesANewUID(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	x.send("q", 1, broker.Outgoing{})
-	before, seq := x.takeUID("q", broker.VerdictDeadLetter)
+	before, seq := x.takeUID("q", model.VerdictDeadLetter)
 	_, err := x.b.EditMessage(t.Context(), "q/$DeadLetterQueue", seq, broker.Outgoing{Body: []byte("fixed")})
 	x.ok(err)
-	if after, _ := x.takeUID("q", broker.VerdictCommit); after == before {
+	if after, _ := x.takeUID("q", model.VerdictCommit); after == before {
 		t.Errorf("the edited message kept the uid %q", before)
 	}
 }
@@ -106,14 +107,14 @@ func TestEachCopyOfATopicHasItsOwnUID(t *testing.T) {
 	if len(slices.Compact(slices.Clone(uids))) != 3 {
 		t.Fatalf("want three different uids, got %q", uids)
 	}
-	_, seq := x.takeUID(a.Name, broker.VerdictDeadLetter)
+	_, seq := x.takeUID(a.Name, model.VerdictDeadLetter)
 	x.resubmitOne(a.Name, seq)
 	a.ForwardTo, b.ForwardTo = "out", "out"
 	applyDefinitions(t, x.b, broker.Definitions{Queues: []broker.QueueSettings{a, b}})
 	x.after(5 * time.Second)
 	var forwarded []string
 	for range uids {
-		uid, _ := x.takeUID("out", broker.VerdictCommit)
+		uid, _ := x.takeUID("out", model.VerdictCommit)
 		forwarded = append(forwarded, uid)
 	}
 	if slices.Sort(forwarded); !slices.Equal(forwarded, uids) {
@@ -125,7 +126,7 @@ func TestMessagesOfHandlersAndTimersStoreAUID(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, nil)
 	e := x.dialog(2)
-	x.commitEffects([]broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}, {Kind: broker.EffectTimer, Conversation: e.Handle, After: time.Second}})
+	x.commitEffects([]model.Effect{{Kind: model.EffectSendTo, Queue: "out"}, {Kind: model.EffectTimer, Conversation: e.Handle, After: time.Second}})
 	x.after(5 * time.Second)
 	seen := map[string]bool{}
 	for _, queue := range []string{"to", "out", "from"} {
@@ -143,7 +144,7 @@ func TestMessagesOfHandlersAndTimersStoreAUID(t *testing.T) {
 // Keys outlive releases: a message retried after an upgrade must get the key that it had before.
 func TestIdempotencyKeysNeverChange(t *testing.T) {
 	old := broker.Message{SequenceNumber: 42, EnqueuedAt: time.UnixMilli(1772366400000)}
-	got := broker.IdempotencyKey("shop", old.UID("orders"), "charge")
+	got := model.IdempotencyKey("shop", old.UID("orders"), "charge")
 	if want := "3118e4db-5438-4e7c-99ee-69b32f05a3a5"; got != want {
 		t.Errorf("key %s, want %s", got, want)
 	}

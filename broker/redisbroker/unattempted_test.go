@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // unattempted takes the notes of queue q as "id reason", up to that of a last dead letter that it makes itself.
@@ -40,19 +41,19 @@ func (x *rig) deadLetterAsOperator(id, reason string) {
 func TestADeadLetterIsNotedByWhoMadeItAndNotByItsReason(t *testing.T) {
 	x := newRig(t, nil)
 	x.configure("q", withZstd)
-	for _, reason := range []string{"TTLExpiredException", broker.ReasonCorruptBody} {
+	for _, reason := range []string{"TTLExpiredException", model.ReasonCorruptBody} {
 		x.send("q", 1, broker.Outgoing{MessageID: "handler"})
-		x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason})
+		x.settle("q", x.receive("q", model.ReceiveOptions{}), model.Settlement{Verdict: model.VerdictDeadLetter, Reason: reason})
 		x.deadLetterAsOperator("operator", reason)
 	}
-	x.deadLetterAsOperator("verbose", strings.Repeat("r", broker.MaxReasonChars))
+	x.deadLetterAsOperator("verbose", strings.Repeat("r", model.MaxReasonChars))
 
 	x.sendCorrupt("q", "")
 	x.send("q", 1, broker.Outgoing{MessageID: "for a reader"})
 	x.wantOrder("q", "for a reader")
 	x.sendCorrupt("q", "")
 	x.send("q", 1, broker.Outgoing{MessageID: "for a lock token"})
-	x.settle("q", x.receive("q", broker.ReceiveOptions{}), broker.Settlement{})
+	x.settle("q", x.receive("q", model.ReceiveOptions{}), model.Settlement{})
 
 	want := []string{"operator TTLExpiredException", "operator CorruptBody", "verbose " + strings.Repeat("r", 256), "bad CorruptBody", "bad CorruptBody"}
 	if got := x.unattempted(); !slices.Equal(got, want) {

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -215,10 +216,10 @@ func TestAVerbWithoutAnAnswerIsRepeatedBeforeAnythingNewer(t *testing.T) {
 		for range server.MaxCallTries {
 			p.CutReply(redistest.Command("EVALSHA"))
 		}
-		if err := b.End(t.Context(), e.Handle, broker.Ending{}, 0); !errors.Is(err, broker.ErrUnknownStored) {
+		if err := b.End(t.Context(), e.Handle, model.Ending{}, 0); !errors.Is(err, broker.ErrUnknownStored) {
 			t.Errorf("got %v, want %v", err, broker.ErrUnknownStored)
 		}
-		if err := b.End(t.Context(), e.Handle, broker.Ending{}, 0); err != nil {
+		if err := b.End(t.Context(), e.Handle, model.Ending{}, 0); err != nil {
 			t.Errorf("the repeat of END: %v", err)
 		}
 		for range server.MaxCallTries {

@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 func TestValidateMessages(t *testing.T) {
@@ -24,7 +25,7 @@ func TestValidateMessages(t *testing.T) {
 		if _, err := b.Send(ctx, queue, valid, invalid); !errors.Is(err, broker.ErrInvalid) {
 			t.Errorf("send to %s: %v", queue, err)
 		}
-		if err := b.CheckEffect(ctx, nil, &broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: invalid}); !errors.Is(err, broker.ErrInvalid) {
+		if err := b.CheckEffect(ctx, nil, &model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: invalid}); !errors.Is(err, broker.ErrInvalid) {
 			t.Errorf("a handler's send to %s: %v", queue, err)
 		}
 		_, err := b.Send(ctx, queue, valid, broker.Outgoing{Type: "undefined", Body: invalid.Body})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -23,7 +24,7 @@ func TestAWaitingReceiveCostsOneCommandALook(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := monitor(t, s, func() {
-		got, err := b.Receive(ctx, "idle", broker.ReceiveOptions{Max: 1, Wait: 3 * time.Second})
+		got, err := b.Receive(ctx, "idle", model.ReceiveOptions{Max: 1, Wait: 3 * time.Second})
 		if err != nil || len(got) > 0 {
 			t.Errorf("received %v, %v", got, err)
 		}

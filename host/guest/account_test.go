@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -59,7 +60,7 @@ func TestDefaultSizesFitTheBudget(t *testing.T) {
 func TestAnErrorForASizeGetsItsFigures(t *testing.T) {
 	in := newProxy(t, Options{}, dialogInvocation()).in
 	in.refused("job_result", abi.Errno(in.refuse(broker.ErrJobDataSize.With("the result has 9 bytes"))))
-	s := broker.Settlement{FailText: abi.ErrTooLarge.Error()}
+	s := model.Settlement{FailText: abi.ErrTooLarge.Error()}
 	if in.nameExceededLimit(&s); !strings.Contains(s.FailText, "the result has 9 bytes") {
 		t.Errorf("got %q", s.FailText)
 	}

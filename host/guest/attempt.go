@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/redact"
 	"parley/sdk/abi"
@@ -22,7 +23,7 @@ type attempt struct {
 
 	outputRedactor *redact.Stream // of the job's output; nil without output or secrets
 
-	effects     []broker.Effect
+	effects     []model.Effect
 	effectBytes int
 	written     map[string]int // state key -> index of its last effect
 	singles     map[uint32]int // message of the unit -> the effect that dead-letters or defers it

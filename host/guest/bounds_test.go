@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
-func wantEffects(t *testing.T, got, want []broker.Effect) {
+func wantEffects(t *testing.T, got, want []model.Effect) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Fatalf("%d effects, want %d: %+v", len(got), len(want), got)
@@ -105,7 +105,7 @@ func FuzzPointers(f *testing.F) {
 		f.Add(uint8(i), uint64(memorySize-1), uint64(2), uint64(1<<32-1), uint64(1<<32-1), uint64(1<<63), uint64(36))
 	}
 	inv := dialogInvocation()
-	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return nil }}
+	inv.Effects = effects{check: func(context.Context, *model.Effect) error { return nil }}
 	p := newProxy(f, Options{Capabilities: Capabilities(), Peeker: lookout{}, Retainer: lookout{}}, inv)
 	f.Fuzz(func(t *testing.T, which uint8, a, b, c, d, e, g uint64) {
 		fn := abi.Functions[int(which)%len(abi.Functions)]

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -44,7 +44,7 @@ func hold(t *testing.T, p *Plugin, verb string, n int) *held {
 			}, nil
 		}
 		h.all.Go(func() {
-			if s := p.Run(t.Context(), inv).Settlement; s.Verdict != broker.VerdictCommit {
+			if s := p.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictCommit {
 				t.Errorf("got %+v", s)
 			}
 		})
@@ -182,7 +182,7 @@ func TestTheYoungestYieldsWhenAllWaitToGrow(t *testing.T) {
 	if granted, mustYield := b.grow(older, growth{linear: 34<<20 - older.counted}, w); granted || mustYield {
 		t.Errorf("the older one: granted %v, must yield %v", granted, mustYield)
 	}
-	if res := <-younger; res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
+	if res := <-younger; res.Settlement.Verdict != model.VerdictRelease || res.Fault != nil {
 		t.Errorf("the younger one got %+v", res)
 	}
 	if !strings.Contains(log.String(), "released for lack of memory") {

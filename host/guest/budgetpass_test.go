@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -126,7 +126,7 @@ func TestATimeoutDuringAWaitForMemoryIsUncountedAndLogged(t *testing.T) {
 	<-time.After(time.Second) // past the handler's timeout
 	blocker.close()
 	attempt.Wait()
-	if res.Settlement.Verdict != broker.VerdictRelease || !strings.Contains(log.String(), "released for lack of memory") {
+	if res.Settlement.Verdict != model.VerdictRelease || !strings.Contains(log.String(), "released for lack of memory") {
 		t.Errorf("got %+v, and the log has %q", res.Settlement, &log)
 	}
 	for i := 2; i <= maxExcuses+1; i++ {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // cacheFiles is the files of machine code in a compile cache.
@@ -92,7 +93,7 @@ func repairs(t *testing.T, spoil func(t *testing.T, file string)) {
 	for range 2 {
 		wg.Go(func() {
 			p := load(t, wat(t, "trouble"), Options{CacheDir: dir})
-			if r := attemptOf(t, p, "b"); r.Settlement.Verdict != broker.VerdictCommit {
+			if r := attemptOf(t, p, "b"); r.Settlement.Verdict != model.VerdictCommit {
 				t.Errorf("%+v", r.Settlement)
 			}
 		})

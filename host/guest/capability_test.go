@@ -3,7 +3,7 @@ package guest
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
@@ -79,10 +79,10 @@ func TestNoClockAndNoChance(t *testing.T) {
 	tier.Slow(t)
 	code := goGuest(t, "testdata/leaky")
 	p := load(t, code, Options{Confined: true})
-	wantRollback(t, attemptOf(t, p, "now"), broker.ReasonCapabilityDenied, "the plugin lacks the capability clock: it was stopped there")
-	wantRollback(t, attemptOf(t, p, "random"), broker.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
-	wantRollback(t, attemptOf(t, p, "rand"), broker.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
-	wantRollback(t, attemptOf(t, p, "secret"), broker.ReasonCapabilityDenied, "the plugin lacks the capability secret:TOKEN: ERR_DENIED")
+	wantRollback(t, attemptOf(t, p, "now"), model.ReasonCapabilityDenied, "the plugin lacks the capability clock: it was stopped there")
+	wantRollback(t, attemptOf(t, p, "random"), model.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
+	wantRollback(t, attemptOf(t, p, "rand"), model.ReasonCapabilityDenied, "the plugin lacks the capability random: it was stopped there")
+	wantRollback(t, attemptOf(t, p, "secret"), model.ReasonCapabilityDenied, "the plugin lacks the capability secret:TOKEN: ERR_DENIED")
 	free := load(t, code, Options{Capabilities: []Capability{Clock, Random}})
 	for _, verb := range []string{"now", "random", "rand", "year"} {
 		wantCommit(t, attemptOf(t, free, verb))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/meter"
 	"parley/internal/runner/packed"
 	"parley/internal/testkit/tier"
@@ -89,8 +89,8 @@ func TestModulesWithTheSameCodeShareNoState(t *testing.T) {
 			wantSameCode(t, a, other)
 		}
 		for range 2 {
-			wantRollback(t, attemptOf(t, c, "send"), broker.ReasonFuelExhausted, "")
-			if s := attemptOf(t, denied, "send").Settlement; s.Verdict == broker.VerdictCommit || !strings.Contains(s.FailText, "TOKEN") {
+			wantRollback(t, attemptOf(t, c, "send"), model.ReasonFuelExhausted, "")
+			if s := attemptOf(t, denied, "send").Settlement; s.Verdict == model.VerdictCommit || !strings.Contains(s.FailText, "TOKEN") {
 				t.Errorf("without a grant: %+v", s)
 			}
 			for p, want := range map[*Plugin]string{a: "secret of a", b: "secret of b"} {

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -22,7 +23,7 @@ const replyType = "reply_type"
 // metadata in the environment. What it writes to stdout is the reply on the message's conversation, or its job's result. The first
 // message that fails rolls the whole unit back.
 func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host.Result) {
-	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit}
+	res.Settlement = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictCommit}
 	left := p.opts.Limits.Time
 	reported := &telemetry{isShared: true} // and so are its limits and the numbers of its spans
 	for i := range inv.Unit.Messages {
@@ -34,7 +35,7 @@ func (p *Plugin) runCommand(ctx context.Context, inv *host.Invocation) (res host
 		one.Fuel += res.Fuel
 		one.Elapsed += res.Elapsed
 		res = one
-		if res.Settlement.Verdict != broker.VerdictCommit {
+		if res.Settlement.Verdict != model.VerdictCommit {
 			res.Settlement.Effects = nil
 			break
 		}
@@ -88,7 +89,7 @@ func (p *Plugin) runMessage(ctx context.Context, inv *host.Invocation, m *broker
 
 // reply stages the command's stdout as its reply, if it commits.
 func (in *instance) reply(res *host.Result, m *broker.Message) {
-	if res.Settlement.Verdict != broker.VerdictCommit || in.stdout.total == 0 {
+	if res.Settlement.Verdict != model.VerdictCommit || in.stdout.total == 0 {
 		return
 	}
 	if in.stdout.total > int64(in.plugin.opts.Limits.Reply) {
@@ -97,9 +98,9 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 		return
 	}
 	output := slices.Clone(in.stdout.kept())
-	e := broker.Effect{Kind: broker.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Type: in.plugin.opts.Config[replyType], Body: output}}
+	e := model.Effect{Kind: model.EffectSend, Conversation: m.Conversation, Message: broker.Outgoing{Type: in.plugin.opts.Config[replyType], Body: output}}
 	if m.IsJob() {
-		e = broker.Effect{Kind: broker.EffectJobResult, Queue: in.inv.Queue, Value: output}
+		e = model.Effect{Kind: model.EffectJobResult, Queue: in.inv.Queue, Value: output}
 	}
 	n, stop := in.stageReply(e)
 	switch {
@@ -107,9 +108,9 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 		in.settleError(res, stop)
 	case abi.Errno(n) == abi.ErrConversationState && len(in.inv.Unit.Messages) == 1: // no retry can fix it, and rollbacks would turn the queue off
 		s := &res.Settlement
-		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, broker.ErrConversationEnded.Reason, "the reply was rejected: "+in.said
+		s.Verdict, s.Reason, s.Description = model.VerdictDeadLetter, broker.ErrConversationEnded.Reason, "the reply was rejected: "+in.said
 	case n < 0:
-		in.rollback(res, broker.ReasonHandlerError, fmt.Sprintf("the reply was rejected: %s", in.said))
+		in.rollback(res, model.ReasonHandlerError, fmt.Sprintf("the reply was rejected: %s", in.said))
 	}
 	if stop != nil || n < 0 {
 		res.Settlement.Effects = nil
@@ -119,7 +120,7 @@ func (in *instance) reply(res *host.Result, m *broker.Message) {
 }
 
 // stageReply stages e outside a guest call. There is no guest to stop, so it returns the error that would have stopped it.
-func (in *instance) stageReply(e broker.Effect) (n int64, stop error) {
+func (in *instance) stageReply(e model.Effect) (n int64, stop error) {
 	defer func() {
 		switch r := recover().(type) {
 		case nil:

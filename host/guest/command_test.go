@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -48,9 +49,9 @@ func TestCommandReplies(t *testing.T) {
 	p := loadCommand(t, Options{Config: map[string]string{"reply_type": "//t/Answer"}})
 	r := p.Run(t.Context(), invocation(dialogMessage("hello"), dialogMessage("exit0")))
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{
-		{Kind: broker.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//t/Answer", Body: []byte("HELLO")}},
-		{Kind: broker.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//t/Answer", Body: []byte("done")}},
+	wantEffects(t, r.Settlement.Effects, []model.Effect{
+		{Kind: model.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//t/Answer", Body: []byte("HELLO")}},
+		{Kind: model.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//t/Answer", Body: []byte("done")}},
 	})
 	if lines := of(r.Logs, "stderr"); len(lines) != 1 || lines[0] != "note" {
 		t.Errorf("stderr: %q", lines)
@@ -140,14 +141,14 @@ func TestCommandFails(t *testing.T) {
 	tier.Slow(t)
 	roomy, short := loadCommand(t, Options{}), loadCommand(t, Options{Limits: Limits{Time: 500 * time.Millisecond}})
 	for _, c := range []struct{ body, reason, text string }{
-		{"exit", broker.ReasonHandlerError, "exit code 3: the stock is gone"},
-		{"panic", broker.ReasonHandlerError, "exit code 2: panic: boom"},
-		{"flood", broker.ReasonOutputLimit, "262144 bytes"},
-		{"sleep", broker.ReasonDeadlineExceeded, "500ms"},
-		{"spin", broker.ReasonDeadlineExceeded, "500ms"},
+		{"exit", model.ReasonHandlerError, "exit code 3: the stock is gone"},
+		{"panic", model.ReasonHandlerError, "exit code 2: panic: boom"},
+		{"flood", model.ReasonOutputLimit, "262144 bytes"},
+		{"sleep", model.ReasonDeadlineExceeded, "500ms"},
+		{"spin", model.ReasonDeadlineExceeded, "500ms"},
 	} {
 		p := roomy
-		if c.reason == broker.ReasonDeadlineExceeded {
+		if c.reason == model.ReasonDeadlineExceeded {
 			p = short
 		}
 		r := p.Run(t.Context(), invocation(dialogMessage("fine"), dialogMessage(c.body), dialogMessage("never")))
@@ -163,9 +164,9 @@ func TestCommandReplyRefused(t *testing.T) {
 	tier.Slow(t)
 	p := loadCommand(t, Options{})
 	inv := invocation(dialogMessage("hello"))
-	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return broker.ErrTypeNotInContract }}
+	inv.Effects = effects{check: func(context.Context, *model.Effect) error { return broker.ErrTypeNotInContract }}
 	r := p.Run(t.Context(), inv)
-	wantRollback(t, r, broker.ReasonHandlerError, "8431")
+	wantRollback(t, r, model.ReasonHandlerError, "8431")
 	if !strings.Contains(r.Settlement.FailText, "the reply was rejected") {
 		t.Errorf("%q", r.Settlement.FailText)
 	}

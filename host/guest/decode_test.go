@@ -12,8 +12,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -63,7 +63,7 @@ func guestDecodings(b *testing.B, p *Plugin, invs []*host.Invocation, names ...s
 			own[k] = invocation(m)
 		}
 		ways[i] = &decoding{name: name, run: func(body int) {
-			if r := p.Run(context.Background(), own[body]); r.Settlement.Verdict != broker.VerdictCommit {
+			if r := p.Run(context.Background(), own[body]); r.Settlement.Verdict != model.VerdictCommit {
 				b.Fatalf("%s: %+v", name, r.Settlement)
 			}
 		}}

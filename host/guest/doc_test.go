@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestDocumentedHandler: the handler at the end of docs/reference/abi.md is the one in testdata, and it does what the page says.
@@ -24,7 +25,7 @@ func TestDocumentedHandler(t *testing.T) {
 	}
 	r := attemptOf(t, load(t, wat(t, "copies"), Options{}), "hello")
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{{Kind: broker.EffectSendTo, Queue: "copies", Message: broker.Outgoing{Body: []byte("hello")}}})
+	wantEffects(t, r.Settlement.Effects, []model.Effect{{Kind: model.EffectSendTo, Queue: "copies", Message: broker.Outgoing{Body: []byte("hello")}}})
 }
 
 // TestPictures: every memory picture of docs/reference/abi.md is what happens.
@@ -87,5 +88,5 @@ func TestPictures(t *testing.T) {
 // TestAbort: an assertion of AssemblyScript is a trap with its text.
 func TestAbort(t *testing.T) {
 	r := attemptOf(t, load(t, wat(t, "abort"), Options{}), "")
-	wantRollback(t, r, broker.ReasonTrap, "abort: no é!")
+	wantRollback(t, r, model.ReasonTrap, "abort: no é!")
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -32,11 +32,11 @@ func TestEndlessGuestsAreStopped(t *testing.T) {
 			reason := r.Settlement.FailReason
 			if e.body == "r" || e.body == "p" { // whichever end comes first; a C guest runs off its shadow stack
 				switch reason {
-				case broker.ReasonStackOverflow, broker.ReasonMemoryLimit, broker.ReasonTrap:
-					reason = broker.ReasonDeadlineExceeded
+				case model.ReasonStackOverflow, model.ReasonMemoryLimit, model.ReasonTrap:
+					reason = model.ReasonDeadlineExceeded
 				}
 			}
-			if r.Settlement.Verdict != broker.VerdictRollback || reason != broker.ReasonDeadlineExceeded || r.Fuel == 0 {
+			if r.Settlement.Verdict != model.VerdictRollback || reason != model.ReasonDeadlineExceeded || r.Fuel == 0 {
 				t.Errorf("got %+v with %d units of fuel", r.Settlement, r.Fuel)
 			}
 			wantCommit(t, attemptOf(t, roomy[e.language], "{}"))
@@ -52,7 +52,7 @@ func TestManySpinningGuests(t *testing.T) {
 	for range 16 {
 		wg.Go(func() {
 			r := p.Run(context.Background(), invocation(plain("l")))
-			if s := r.Settlement; s.FailReason != broker.ReasonDeadlineExceeded {
+			if s := r.Settlement; s.FailReason != model.ReasonDeadlineExceeded {
 				t.Errorf("got %+v", s)
 			}
 		})

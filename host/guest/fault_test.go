@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -18,7 +19,7 @@ import (
 func wantFault(t *testing.T, what string, r host.Result, fault error, text string) {
 	t.Helper()
 	s := r.Settlement
-	if s.Verdict != broker.VerdictRelease || len(s.Effects) != 0 || s.FailReason != "" {
+	if s.Verdict != model.VerdictRelease || len(s.Effects) != 0 || s.FailReason != "" {
 		t.Errorf("%s: got verdict %d, %q with %d effects; want a release", what, s.Verdict, s.FailReason, len(s.Effects))
 	}
 	if !errors.Is(r.Fault, fault) || !strings.Contains(r.Fault.Error(), text) {
@@ -63,7 +64,7 @@ func TestWhatFailsBeforeTheHandlerCountsNothing(t *testing.T) {
 					t.Error("the settlement is of another unit")
 				}
 			}
-			if r := p.Run(t.Context(), at(100, plain("m"))); r.Settlement.Verdict != broker.VerdictCommit || r.Fault != nil {
+			if r := p.Run(t.Context(), at(100, plain("m"))); r.Settlement.Verdict != model.VerdictCommit || r.Fault != nil {
 				t.Errorf("when it starts again: %+v, fault %v", r.Settlement, r.Fault)
 			}
 		})
@@ -82,7 +83,7 @@ func TestAStartThatTheHostEndsIsNoFault(t *testing.T) {
 		}
 		return time.Unix(0, 1)
 	}
-	if r := p.Run(ctx, inv); r.Settlement.Verdict != broker.VerdictRelease || r.Fault != nil {
+	if r := p.Run(ctx, inv); r.Settlement.Verdict != model.VerdictRelease || r.Fault != nil {
 		t.Errorf("got %+v, fault %v", r.Settlement, r.Fault)
 	}
 }
@@ -102,7 +103,7 @@ func TestTheTimeOfAStartIsNotTheHandlers(t *testing.T) {
 	}
 	began := time.Now()
 	r := p.Run(t.Context(), inv)
-	if r.Settlement.Verdict != broker.VerdictCommit || r.Elapsed > time.Since(began)-400*time.Millisecond {
+	if r.Settlement.Verdict != model.VerdictCommit || r.Elapsed > time.Since(began)-400*time.Millisecond {
 		t.Errorf("got %+v after %v", r.Settlement, r.Elapsed)
 	}
 }
@@ -116,7 +117,7 @@ var unanswered = []error{
 func TestABrokerThatSaysNothingStopsTheGuest(t *testing.T) {
 	for _, err := range unanswered {
 		inv := dialogInvocation()
-		inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return err }}
+		inv.Effects = effects{check: func(context.Context, *model.Effect) error { return err }}
 		look := lookout{err: err}
 		for name, args := range map[string][]uint64{
 			"dialog_send":      make([]uint64, 8),
@@ -161,7 +162,7 @@ func TestNoGuestMakesSomethingOfSilence(t *testing.T) {
 		c := loadCommand(t, Options{})
 		inv := invocation(dialogMessage("first"), dialogMessage("second"))
 		asked := 0
-		inv.Effects = effects{check: func(context.Context, *broker.Effect) error {
+		inv.Effects = effects{check: func(context.Context, *model.Effect) error {
 			if asked++; asked == 2 {
 				return err
 			}
@@ -178,7 +179,7 @@ func TestTimeThatTheBrokerTookIsNotTheHandlers(t *testing.T) {
 	late := load(t, goGuest(t, "testdata/verbs"), Options{Capabilities: Capabilities(), Peeker: slowly(350 * time.Millisecond), Limits: limits})
 	wantFault(t, "late", waitingAttempt(t, late, "peek for ever"), host.ErrNoAnswer, "within its time limit of 400ms")
 	prompt := load(t, goGuest(t, "testdata/verbs"), Options{Capabilities: Capabilities(), Peeker: slowly(time.Millisecond), Limits: limits})
-	wantRollback(t, waitingAttempt(t, prompt, "peek for ever"), broker.ReasonDeadlineExceeded, "400ms")
+	wantRollback(t, waitingAttempt(t, prompt, "peek for ever"), model.ReasonDeadlineExceeded, "400ms")
 }
 
 // waitingAttempt is attemptOf on a clock that moves only while the guest waits for the broker, however busy the machine is.

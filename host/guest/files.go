@@ -8,8 +8,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental/sysfs"
 
-	"parley/broker"
 	"parley/host/guest/internal/memfs"
+	"parley/internal/model"
 	"parley/internal/runner/packed"
 	"parley/internal/text/limittext"
 )
@@ -59,9 +59,9 @@ func (in *instance) isolateFiles() {
 }
 
 // explainFileError adds the remedy to the error of a failed attempt, since a guest only gets an error number.
-func (in *instance) explainFileError(s *broker.Settlement) {
+func (in *instance) explainFileError(s *model.Settlement) {
 	text := &s.FailText
-	if s.Verdict == broker.VerdictDeadLetter && in.files.Exceeded != 0 {
+	if s.Verdict == model.VerdictDeadLetter && in.files.Exceeded != 0 {
 		text = &s.Description
 	}
 	if *text == "" {

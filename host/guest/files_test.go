@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"parley/broker"
 	"parley/host/guest/internal/memfs"
+	"parley/internal/model"
 	"parley/internal/runner/packed"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
@@ -34,7 +34,7 @@ func wantPrinted(t *testing.T, p *Plugin, steps, want string) {
 	for _, line := range res.Logs {
 		lines = append(lines, line.Text)
 	}
-	if got := strings.Join(lines, " "); got != want || res.Settlement.Verdict != broker.VerdictCommit {
+	if got := strings.Join(lines, " "); got != want || res.Settlement.Verdict != model.VerdictCommit {
 		t.Errorf("%s: got %q (%s), want %q", steps, got, res.Settlement.FailText, want)
 	}
 }
@@ -59,7 +59,7 @@ func TestFiles(t *testing.T) {
 	})
 	t.Run("no path reaches the host", func(t *testing.T) {
 		wantPrinted(t, p, "optional /etc/passwd;optional files_test.go;optional /tmp/../etc/passwd", "true true true")
-		wantRollback(t, attemptOf(t, p, "read ../guest/files_test.go"), broker.ReasonHandlerError, "open ../guest/files_test.go: ")
+		wantRollback(t, attemptOf(t, p, "read ../guest/files_test.go"), model.ReasonHandlerError, "open ../guest/files_test.go: ")
 	})
 	t.Run("errors name the remedy", func(t *testing.T) {
 		for steps, want := range map[string]string{
@@ -74,7 +74,7 @@ func TestFiles(t *testing.T) {
 			"forever leak":                       "Too many open files (at most 256 files can be open",
 			"read " + strings.Repeat("a/", 3000): "File name too long",
 		} {
-			wantRollback(t, attemptOf(t, p, steps), broker.ReasonHandlerError, want)
+			wantRollback(t, attemptOf(t, p, steps), model.ReasonHandlerError, want)
 		}
 		if got := attemptOf(t, p, "optional a.json;other").Settlement.FailText; got != "unknown verb other" {
 			t.Errorf("an unrelated error became %q", got)
@@ -83,7 +83,7 @@ func TestFiles(t *testing.T) {
 	t.Run("a descriptor of an earlier attempt reaches no file", func(t *testing.T) {
 		p.CloseIdle(0)
 		wantPrinted(t, p, "leak", "")
-		wantRollback(t, attemptOf(t, p, "leak;write-leaked"), broker.ReasonHandlerError, "Bad file number")
+		wantRollback(t, attemptOf(t, p, "leak;write-leaked"), model.ReasonHandlerError, "Bad file number")
 	})
 	t.Run("leaked descriptors fail no later attempt", func(t *testing.T) {
 		for range memfs.MaxOpen / 3 {
@@ -100,7 +100,7 @@ func TestFiles(t *testing.T) {
 			t.Errorf("usage %+v, fuel %d", res.Usage, res.Fuel)
 		}
 		limited := load(t, module, Options{Limits: Limits{Fuel: 5_000_000}})
-		wantRollback(t, attemptOf(t, limited, "leak;forever write-leaked"), broker.ReasonFuelExhausted, "")
+		wantRollback(t, attemptOf(t, limited, "leak;forever write-leaked"), model.ReasonFuelExhausted, "")
 	})
 }
 

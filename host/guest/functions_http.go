@@ -11,8 +11,8 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
 )
@@ -282,7 +282,7 @@ func messageKey(in *instance, mem api.Memory, stack []uint64) int64 {
 		return int64(a.err)
 	}
 	in.charge(keyPrice + len(label)*bytesPerUnit)
-	return fill(in, buf, broker.IdempotencyKey(in.inv.Namespace, m.UID(m.queue), label))
+	return fill(in, buf, model.IdempotencyKey(in.inv.Namespace, m.UID(m.queue), label))
 }
 
 // postpone makes the rollback that the handler is about to return a postponement.

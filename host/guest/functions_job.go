@@ -5,7 +5,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/redact"
 	"parley/sdk/abi"
 )
@@ -20,11 +20,11 @@ func jobResult(in *instance, mem api.Memory, stack []uint64) int64 {
 	case !in.inv.Unit.Messages[0].IsJob():
 		return int64(abi.ErrNoJob)
 	}
-	result := broker.Effect{Kind: broker.EffectJobResult, Queue: in.inv.Queue, Value: value}
+	result := model.Effect{Kind: model.EffectJobResult, Queue: in.inv.Queue, Value: value}
 	if in.next != nil {
-		result.IsText = broker.IsAmbiguousText(in.next.message.ContentType, value)
+		result.IsText = model.IsAmbiguousText(in.next.message.ContentType, value)
 	}
-	earlier := slices.IndexFunc(in.effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJobResult })
+	earlier := slices.IndexFunc(in.effects, func(e model.Effect) bool { return e.Kind == model.EffectJobResult })
 	if n := in.stage(result); n < 0 || earlier < 0 {
 		return n
 	}
@@ -39,7 +39,7 @@ func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	if in.secrets.price() > 0 && broker.CheckJobProgress(value) == nil {
+	if in.secrets.price() > 0 && model.CheckJobProgress(value) == nil {
 		in.charge(len(value) * in.secrets.price())
 		value = []byte(in.secrets.hide(string(value), false, false))
 	}
@@ -63,14 +63,14 @@ func jobOutput(in *instance, mem api.Memory, stack []uint64) int64 {
 	if in.outputRedactor == nil && in.secrets != nil {
 		in.outputRedactor = redact.NewStream(in.secrets.hidden)
 	}
-	for part := range slices.Chunk(chunk, broker.MaxJobOutputChunk) {
+	for part := range slices.Chunk(chunk, model.MaxJobOutputChunk) {
 		if stop := in.check(); stop != nil {
 			panic(stop)
 		}
 		if in.outputRedactor != nil {
 			part = in.outputRedactor.Next(part)
 		}
-		in.held.jobOutput = min(in.held.jobOutput+len(part), broker.MaxJobOutput)
+		in.held.jobOutput = min(in.held.jobOutput+len(part), model.MaxJobOutput)
 		in.holdRecords(0)
 		in.passOutput(part)
 	}
@@ -94,7 +94,7 @@ func (in *instance) flushOutput() {
 // jobSignal stages a signal to a job of any queue.
 func jobSignal(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectSignal, Queue: a.name()}
+	e := model.Effect{Kind: model.EffectSignal, Queue: a.name()}
 	e.Message.MessageID, e.Text, e.Message.Body = a.name(), a.name(), a.clone()
 	return in.stageForJob(&a, e)
 }
@@ -102,12 +102,12 @@ func jobSignal(in *instance, mem api.Memory, stack []uint64) int64 {
 // jobCancel stages the cancellation of a job of any queue.
 func jobCancel(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectCancelJob, Queue: a.name()}
+	e := model.Effect{Kind: model.EffectCancelJob, Queue: a.name()}
 	e.Message.MessageID = a.name()
 	return in.stageForJob(&a, e)
 }
 
-func (in *instance) stageForJob(a *args, e broker.Effect) int64 {
+func (in *instance) stageForJob(a *args, e model.Effect) int64 {
 	switch {
 	case a.err != 0:
 		return int64(a.err)

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
@@ -22,7 +23,7 @@ func TestAJobStagesItsResultAndReportsProgress(t *testing.T) {
 	inv.Progress = func(progress []byte) { reported = append(reported, progress) }
 	p := newProxy(t, Options{}, inv)
 	p.put(0, "42")
-	got := []int64{p.call("job_progress", 0, 2), p.call("job_progress", 0, broker.MaxJobProgress+1), p.call("job_result", 0, 1), p.call("job_result", 0, 2)}
+	got := []int64{p.call("job_progress", 0, 2), p.call("job_progress", 0, model.MaxJobProgress+1), p.call("job_result", 0, 1), p.call("job_result", 0, 2)}
 	if want := []int64{0, int64(abi.ErrTooLarge), 0, 0}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -30,7 +31,7 @@ func TestAJobStagesItsResultAndReportsProgress(t *testing.T) {
 	if len(reported) != 1 || string(reported[0]) != "42" {
 		t.Errorf("progress: %q", reported)
 	}
-	wantEffects(t, p.in.effects, []broker.Effect{{Kind: broker.EffectJobResult, Queue: inv.Queue, Value: []byte("42")}})
+	wantEffects(t, p.in.effects, []model.Effect{{Kind: model.EffectJobResult, Queue: inv.Queue, Value: []byte("42")}})
 }
 
 func TestTheOutputOfACommandIsTheResultOfItsJob(t *testing.T) {
@@ -38,7 +39,7 @@ func TestTheOutputOfACommandIsTheResultOfItsJob(t *testing.T) {
 	inv := invocation(job("hello"))
 	r := loadCommand(t, Options{}).Run(t.Context(), inv)
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{{Kind: broker.EffectJobResult, Queue: inv.Queue, Value: []byte("HELLO")}})
+	wantEffects(t, r.Settlement.Effects, []model.Effect{{Kind: model.EffectJobResult, Queue: inv.Queue, Value: []byte("HELLO")}})
 }
 
 func TestOnlyItsOwnGrantLetsAPluginSignalOrCancel(t *testing.T) {
@@ -58,9 +59,9 @@ func TestOnlyItsOwnGrantLetsAPluginSignalOrCancel(t *testing.T) {
 			t.Errorf("%s: got %d and %d, want %d and the freedom to send", name, signal, cancel, c.want)
 		}
 		if p.wipe(); c.want == 0 {
-			wantEffects(t, p.in.effects, []broker.Effect{
-				{Kind: broker.EffectSignal, Queue: "orders", Text: "paid", Message: broker.Outgoing{MessageID: "o1", Body: []byte("42")}},
-				{Kind: broker.EffectCancelJob, Queue: "orders", Message: broker.Outgoing{MessageID: "o1"}},
+			wantEffects(t, p.in.effects, []model.Effect{
+				{Kind: model.EffectSignal, Queue: "orders", Text: "paid", Message: broker.Outgoing{MessageID: "o1", Body: []byte("42")}},
+				{Kind: model.EffectCancelJob, Queue: "orders", Message: broker.Outgoing{MessageID: "o1"}},
 			})
 		}
 	}

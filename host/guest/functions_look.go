@@ -14,7 +14,7 @@ type seen struct {
 	*broker.Message
 	queue    string
 	status   broker.Status
-	retained int // as in broker.RetainedMessage
+	retained int // as in model.RetainedMessage
 	delivery int // the delivery number for a message of the unit, else its failed deliveries
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -136,7 +137,7 @@ func messageProperty(in *instance, mem api.Memory, stack []uint64) int64 {
 	}
 	value, ok := m.Properties[string(name)]
 	if !ok {
-		value, ok = m.DeadLetterProperty(string(name))
+		value, ok = model.DeadLetterProperty(m.Message, string(name))
 	}
 	if !ok {
 		return int64(abi.ErrNotFound)

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -28,7 +29,7 @@ func deadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 func messageDeadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	index := a.u32()
-	e := broker.Effect{Kind: broker.EffectDeadLetter, Index: int(index), Reason: a.text(), Text: a.text()}
+	e := model.Effect{Kind: model.EffectDeadLetter, Index: int(index), Reason: a.text(), Text: a.text()}
 	if uint64(index) >= uint64(len(in.messages())) {
 		a.refuse(abi.ErrIndex)
 	}
@@ -48,14 +49,14 @@ func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
 	if in.messages()[index].Conversation != "" {
 		return in.refuse(broker.ErrDeferDialog)
 	}
-	return in.single(index, broker.Effect{Kind: broker.EffectDefer, Index: int(index)})
+	return in.single(index, model.Effect{Kind: model.EffectDefer, Index: int(index)})
 }
 
 // messageRetry stages failing one message of the unit alone.
 func messageRetry(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
 	index := a.u32()
-	e := broker.Effect{Kind: broker.EffectRetry, Index: int(index), Text: a.text(), After: -1}
+	e := model.Effect{Kind: model.EffectRetry, Index: int(index), Text: a.text(), After: -1}
 	if int64(a.rest[0]) != -1 {
 		e.After = a.span()
 	}
@@ -65,14 +66,14 @@ func messageRetry(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 {
 		return int64(a.err)
 	}
-	if err := broker.CheckRetry(&in.messages()[index]); err != nil {
+	if err := model.CheckRetry(&in.messages()[index]); err != nil {
 		return in.refuse(err)
 	}
 	return in.single(index, e)
 }
 
 // single stages a dead-letter, retry or defer for one message of the unit, replacing any earlier one.
-func (in *instance) single(index uint32, e broker.Effect) int64 {
+func (in *instance) single(index uint32, e model.Effect) int64 {
 	in.touch(index)
 	if i, again := in.singles[index]; again {
 		return in.restage(i, e)

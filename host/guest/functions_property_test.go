@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -53,8 +54,8 @@ func TestPropertiesOfEveryType(t *testing.T) {
 func TestNextMessage(t *testing.T) {
 	inv := dialogInvocation()
 	var refused error
-	inv.Effects = effects{check: func(_ context.Context, e *broker.Effect) error {
-		refused = broker.CheckOutgoing(&e.Message, 1000)
+	inv.Effects = effects{check: func(_ context.Context, e *model.Effect) error {
+		refused = model.CheckOutgoing(&e.Message, 1000)
 		return refused
 	}}
 	p := newProxy(t, Options{}, inv)

@@ -9,11 +9,12 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
 // stage keeps e for the commit, unless the broker already knows that it would reject it.
-func (in *instance) stage(e broker.Effect) int64 {
+func (in *instance) stage(e model.Effect) int64 {
 	if !in.handling() {
 		return int64(abi.ErrNoUnit)
 	}
@@ -38,7 +39,7 @@ func (in *instance) stage(e broker.Effect) int64 {
 }
 
 // restage puts e in the place of effect i, which it replaces.
-func (in *instance) restage(i int, e broker.Effect) int64 {
+func (in *instance) restage(i int, e model.Effect) int64 {
 	in.effectBytes += effectSize(&e) - effectSize(&in.effects[i])
 	in.checkEffectBytes(in.effectBytes)
 	in.effects[i] = e
@@ -54,7 +55,7 @@ func (in *instance) checkEffectBytes(needed int) {
 }
 
 // effectSize is how many bytes e counts against the limit of staged bytes.
-func effectSize(e *broker.Effect) int {
+func effectSize(e *model.Effect) int {
 	return e.Message.Size() + len(e.Key) + len(e.Value) + len(e.Text) + len(e.Cron) + len(e.Reason)
 }
 
@@ -64,7 +65,7 @@ func (in *instance) refuse(err error) int64 {
 	if stop := in.check(); stop != nil {
 		panic(stop)
 	}
-	if broker.Unanswered(err) {
+	if model.Unanswered(err) {
 		in.unanswered = in.secrets.hide(err.Error(), false, false)
 		panic(errNoAnswer)
 	}
@@ -126,7 +127,7 @@ func (t *attempt) conversation(a *args) string {
 // dialogSend stages a message on a conversation.
 func dialogSend(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectSend, Conversation: in.conversation(&a)}
+	e := model.Effect{Kind: model.EffectSend, Conversation: in.conversation(&a)}
 	e.Message.Type = a.name()
 	a.outgoing(&e.Message)
 	if a.err != 0 {
@@ -148,7 +149,7 @@ func topicPublish(in *instance, mem api.Memory, stack []uint64) int64 {
 // sendTo stages a message. A queue grant and a topic grant are interchangeable, since a name is never both.
 func (in *instance) sendTo(kind Capability, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectSendTo, Queue: a.name()}
+	e := model.Effect{Kind: model.EffectSendTo, Queue: a.name()}
 	e.Message.Type, e.Message.MessageID, e.Message.SessionID = a.name(), a.name(), a.name()
 	a.outgoing(&e.Message)
 	e.Message.Delay, e.Message.TTL = a.span(), a.span()
@@ -176,7 +177,7 @@ func (a *args) span() time.Duration {
 func (a *args) lifetime() time.Duration {
 	if int64(a.rest[0]) == -1 {
 		a.rest = a.rest[1:]
-		return broker.Forever
+		return model.Forever
 	}
 	return a.span()
 }
@@ -186,7 +187,7 @@ const maxMillis = int64(1<<63-1) / int64(time.Millisecond)
 // dialogBegin stages a new conversation and returns its handle, on which the guest can send at once.
 func dialogBegin(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectBegin}
+	e := model.Effect{Kind: model.EffectBegin}
 	e.From, e.To, e.Contract, e.Group = a.name(), a.name(), a.name(), a.name()
 	e.Lifetime = a.lifetime()
 	buf := a.buf()
@@ -224,7 +225,7 @@ func (t *attempt) newHandle() (string, error) {
 // dialogEnd stages the END of a conversation.
 func dialogEnd(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectEnd, Conversation: in.conversation(&a)}
+	e := model.Effect{Kind: model.EffectEnd, Conversation: in.conversation(&a)}
 	if a.err != 0 {
 		return int64(a.err)
 	}
@@ -234,7 +235,7 @@ func dialogEnd(in *instance, mem api.Memory, stack []uint64) int64 {
 // dialogEndError stages the END of a conversation with an error for the other side.
 func dialogEndError(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectEnd, Conversation: in.conversation(&a)}
+	e := model.Effect{Kind: model.EffectEnd, Conversation: in.conversation(&a)}
 	e.Code = int(int32(a.u32()))
 	e.Text = in.secrets.hide(a.name(), false, false)
 	if e.Code <= 0 || e.Text == "" {
@@ -249,7 +250,7 @@ func dialogEndError(in *instance, mem api.Memory, stack []uint64) int64 {
 // dialogMove stages the move of a conversation to another group.
 func dialogMove(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectMove, Conversation: in.conversation(&a), Group: a.name()}
+	e := model.Effect{Kind: model.EffectMove, Conversation: in.conversation(&a), Group: a.name()}
 	if a.err != 0 {
 		return int64(a.err)
 	}
@@ -259,7 +260,7 @@ func dialogMove(in *instance, mem api.Memory, stack []uint64) int64 {
 // timerAfter stages a conversation timer that fires once.
 func timerAfter(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectTimer, Conversation: in.conversation(&a), After: a.span()}
+	e := model.Effect{Kind: model.EffectTimer, Conversation: in.conversation(&a), After: a.span()}
 	if a.err != 0 {
 		return int64(a.err)
 	}
@@ -269,7 +270,7 @@ func timerAfter(in *instance, mem api.Memory, stack []uint64) int64 {
 // timerCron stages a conversation timer that fires by a cron spec.
 func timerCron(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectTimer, Conversation: in.conversation(&a), Cron: a.name(), Zone: a.name()}
+	e := model.Effect{Kind: model.EffectTimer, Conversation: in.conversation(&a), Cron: a.name(), Zone: a.name()}
 	if e.Cron == "" {
 		a.refuse(abi.ErrInvalid)
 	}
@@ -282,7 +283,7 @@ func timerCron(in *instance, mem api.Memory, stack []uint64) int64 {
 // timerCancel stages cancelling a conversation timer.
 func timerCancel(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: in.conversation(&a)}
+	e := model.Effect{Kind: model.EffectCancelTimer, Conversation: in.conversation(&a)}
 	if a.err != 0 {
 		return int64(a.err)
 	}

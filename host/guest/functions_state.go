@@ -3,7 +3,7 @@ package guest
 import (
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -25,7 +25,7 @@ func stateGet(in *instance, mem api.Memory, stack []uint64) int64 {
 	value, ok := in.inv.Unit.State[string(key)]
 	if i, wrote := in.written[string(key)]; wrote {
 		e := &in.effects[i]
-		value, ok = e.Value, e.Kind == broker.EffectPutState
+		value, ok = e.Value, e.Kind == model.EffectPutState
 	}
 	if !ok {
 		return int64(abi.ErrNotFound)
@@ -36,18 +36,18 @@ func stateGet(in *instance, mem api.Memory, stack []uint64) int64 {
 // statePut stages a value of the group's state.
 func statePut(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	e := broker.Effect{Kind: broker.EffectPutState, Key: a.name(), Value: a.clone()}
+	e := model.Effect{Kind: model.EffectPutState, Key: a.name(), Value: a.clone()}
 	return in.write(&a, e)
 }
 
 // stateDelete stages deleting a key of the group's state.
 func stateDelete(in *instance, mem api.Memory, stack []uint64) int64 {
 	a := args{in: in, mem: mem, rest: stack}
-	return in.write(&a, broker.Effect{Kind: broker.EffectDeleteState, Key: a.name()})
+	return in.write(&a, model.Effect{Kind: model.EffectDeleteState, Key: a.name()})
 }
 
 // write stages a change of the state, so that a later get of this attempt sees it.
-func (in *instance) write(a *args, e broker.Effect) int64 {
+func (in *instance) write(a *args, e model.Effect) int64 {
 	switch {
 	case a.err != 0:
 		return int64(a.err)

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -111,7 +112,7 @@ func TestNumbers(t *testing.T) {
 func TestBrokerErrorCodes(t *testing.T) {
 	inv := dialogInvocation()
 	var refusal error
-	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return refusal }}
+	inv.Effects = effects{check: func(context.Context, *model.Effect) error { return refusal }}
 	p := newProxy(t, Options{}, inv)
 	for _, c := range []struct {
 		err  error
@@ -146,11 +147,11 @@ func TestBrokerErrorCodes(t *testing.T) {
 
 func TestAForeignServiceIsReportedInTheBrokersWords(t *testing.T) {
 	inv, foreign := dialogInvocation(), broker.ErrForeignConversation.With(`service "Checkout" belongs to queue "stock"`)
-	inv.Effects = effects{check: func(context.Context, *broker.Effect) error { return foreign }}
+	inv.Effects = effects{check: func(context.Context, *model.Effect) error { return foreign }}
 	p := newProxy(t, Options{}, inv)
 	p.call("dialog_send", make([]uint64, 8)...)
 	for _, ofSDK := range []string{abi.ErrUnknownConversation.Error(), "ERR_UNKNOWN_CONVERSATION: there is no such conversation"} {
-		s := broker.Settlement{Verdict: broker.VerdictRollback, FailText: "cannot begin: " + ofSDK}
+		s := model.Settlement{Verdict: model.VerdictRollback, FailText: "cannot begin: " + ofSDK}
 		if p.in.nameExceededLimit(&s); s.FailText != "cannot begin: ERR_UNKNOWN_CONVERSATION: "+foreign.Error() {
 			t.Errorf("got %q", s.FailText)
 		}
@@ -159,12 +160,12 @@ func TestAForeignServiceIsReportedInTheBrokersWords(t *testing.T) {
 
 func TestARejectedTypeIsNamedWithItsContract(t *testing.T) {
 	inv := dialogInvocation()
-	inv.Effects = effects{check: func(context.Context, *broker.Effect) error {
-		return broker.CheckDirection(broker.Contract{Name: "Reservation"}, false, "late")
+	inv.Effects = effects{check: func(context.Context, *model.Effect) error {
+		return model.CheckDirection(broker.Contract{Name: "Reservation"}, false, "late")
 	}}
 	p := newProxy(t, Options{}, inv)
 	p.call("dialog_send", make([]uint64, 8)...)
-	s := broker.Settlement{Verdict: broker.VerdictRollback, FailText: abi.ErrType.Error()}
+	s := model.Settlement{Verdict: model.VerdictRollback, FailText: abi.ErrType.Error()}
 	if p.in.nameExceededLimit(&s); !strings.Contains(s.FailText, `contract "Reservation" has no type "late"`) {
 		t.Errorf("got %q", s.FailText)
 	}
@@ -246,32 +247,32 @@ func TestDeferIsStaged(t *testing.T) {
 			t.Errorf("%s returned %d", name, n)
 		}
 	}
-	wantEffects(t, p.in.effects, []broker.Effect{{Kind: broker.EffectDefer}})
+	wantEffects(t, p.in.effects, []model.Effect{{Kind: model.EffectDefer}})
 }
 
 // stagedEffects are those of the calls of TestStaged.
-func stagedEffects() []broker.Effect {
+func stagedEffects() []model.Effect {
 	props, body := map[string]string{"k": "v"}, []byte("bodybytes")
-	return []broker.Effect{
-		{Kind: broker.EffectSend, Conversation: "c-2", Message: broker.Outgoing{Type: "//t", Properties: props, Body: body}},
-		{Kind: broker.EffectSendTo, Queue: "queue", Message: broker.Outgoing{
+	return []model.Effect{
+		{Kind: model.EffectSend, Conversation: "c-2", Message: broker.Outgoing{Type: "//t", Properties: props, Body: body}},
+		{Kind: model.EffectSendTo, Queue: "queue", Message: broker.Outgoing{
 			Type: "//t", MessageID: "id-9", SessionID: "ses", Properties: props, Body: body,
 			Delay: 1500 * time.Millisecond, TTL: time.Minute,
 		}},
-		{Kind: broker.EffectBegin, Conversation: newHandle, From: "from", To: "to", Contract: "con", Lifetime: broker.Forever},
-		{Kind: broker.EffectEnd, Conversation: "c-2", Code: 127, Text: "text"},
-		{Kind: broker.EffectEnd, Conversation: "c-1"},
-		{Kind: broker.EffectPutState, Key: "key", Value: []byte("value")},
-		{Kind: broker.EffectDeleteState, Key: "key"},
-		{Kind: broker.EffectMove, Conversation: "c-2", Group: "g-9"},
-		{Kind: broker.EffectTimer, Conversation: "c-1", After: 1500 * time.Millisecond},
-		{Kind: broker.EffectTimer, Conversation: "c-2"},
-		{Kind: broker.EffectTimer, Conversation: "c-2", Cron: "@daily", Zone: "UTC"},
-		{Kind: broker.EffectCancelTimer, Conversation: "c-2"},
-		{Kind: broker.EffectCommandEnd, Queue: "queue", Conversation: "c-2", Code: 127, Text: "text"},
-		{Kind: broker.EffectCommandEnable, Queue: "queue", Epoch: 7},
-		{Kind: broker.EffectDeadLetter, Index: 1, Reason: "value", Text: "c-2"},
-		{Kind: broker.EffectDeadLetter, Index: 0, Reason: "key"},
+		{Kind: model.EffectBegin, Conversation: newHandle, From: "from", To: "to", Contract: "con", Lifetime: model.Forever},
+		{Kind: model.EffectEnd, Conversation: "c-2", Code: 127, Text: "text"},
+		{Kind: model.EffectEnd, Conversation: "c-1"},
+		{Kind: model.EffectPutState, Key: "key", Value: []byte("value")},
+		{Kind: model.EffectDeleteState, Key: "key"},
+		{Kind: model.EffectMove, Conversation: "c-2", Group: "g-9"},
+		{Kind: model.EffectTimer, Conversation: "c-1", After: 1500 * time.Millisecond},
+		{Kind: model.EffectTimer, Conversation: "c-2"},
+		{Kind: model.EffectTimer, Conversation: "c-2", Cron: "@daily", Zone: "UTC"},
+		{Kind: model.EffectCancelTimer, Conversation: "c-2"},
+		{Kind: model.EffectCommandEnd, Queue: "queue", Conversation: "c-2", Code: 127, Text: "text"},
+		{Kind: model.EffectCommandEnable, Queue: "queue", Epoch: 7},
+		{Kind: model.EffectDeadLetter, Index: 1, Reason: "value", Text: "c-2"},
+		{Kind: model.EffectDeadLetter, Index: 0, Reason: "key"},
 	}
 }
 

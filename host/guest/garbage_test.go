@@ -3,7 +3,7 @@ package guest
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAnInstanceKeepsWhatAnAttemptHasLoaded(t *testing.T) {
@@ -12,6 +12,6 @@ func TestAnInstanceKeepsWhatAnAttemptHasLoaded(t *testing.T) {
 		p := load(t, goGuest(t, "testdata/stateful"), Options{Limits: Limits{Memory: limit}})
 		wantCommit(t, attemptOf(t, p, "load"))
 		wantCommit(t, attemptOf(t, p, "load"))
-		wantRollback(t, attemptOf(t, p, "fail"), broker.ReasonHandlerError, "attempt 3 failed")
+		wantRollback(t, attemptOf(t, p, "fail"), model.ReasonHandlerError, "attempt 3 failed")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -60,14 +61,14 @@ func TestGoPanic(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/verbs"), Options{})
 	wantCommit(t, attemptOf(t, p, "count 1"))
 	r := attemptOf(t, p, "panic")
-	wantRollback(t, r, broker.ReasonTrap, "unreachable: panic: a verb that panics")
+	wantRollback(t, r, model.ReasonTrap, "unreachable: panic: a verb that panics")
 	wantCommit(t, attemptOf(t, p, "count 1"))
 }
 
 // TestGoMemoryLimit: a Go handler that allocates beyond its limit is told so.
 func TestGoMemoryLimit(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/verbs"), Options{Limits: Limits{Memory: 32 << 20}})
-	wantRollback(t, attemptOf(t, p, "allocate"), broker.ReasonMemoryLimit, "32 MiB")
+	wantRollback(t, attemptOf(t, p, "allocate"), model.ReasonMemoryLimit, "32 MiB")
 	wantCommit(t, attemptOf(t, p, "count 1"))
 }
 
@@ -76,7 +77,7 @@ func TestGoRecursion(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/verbs"), Options{})
 	r := attemptOf(t, p, "recurse")
 	switch r.Settlement.FailReason {
-	case broker.ReasonMemoryLimit, broker.ReasonStackOverflow, broker.ReasonDeadlineExceeded:
+	case model.ReasonMemoryLimit, model.ReasonStackOverflow, model.ReasonDeadlineExceeded:
 	default:
 		t.Errorf("%+v", r.Settlement)
 	}
@@ -92,14 +93,14 @@ func TestSDKVerbs(t *testing.T) {
 	r := p.Run(t.Context(), inv)
 	wantCommit(t, r)
 	list := map[string]string{"a": "1", "b": "2"}
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{
-		{Kind: broker.EffectPutState, Key: "left", Value: []byte("10!")},
-		{Kind: broker.EffectDeleteState, Key: "gone"},
-		{Kind: broker.EffectBegin, Conversation: newHandle, From: "//shop/Inventory", To: "//shop/Audit", Lifetime: broker.Forever},
-		{Kind: broker.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//shop/Note", Properties: list, Body: []byte("first")}},
-		{Kind: broker.EffectEnd, Conversation: newHandle},
-		{Kind: broker.EffectEnd, Conversation: "c-1", Code: 127, Text: "enough"},
-		{Kind: broker.EffectSendTo, Queue: "triaged", Message: broker.Outgoing{MessageID: "m", SessionID: "s", Delay: 1e9, TTL: 2e9, Body: []byte{}}},
+	wantEffects(t, r.Settlement.Effects, []model.Effect{
+		{Kind: model.EffectPutState, Key: "left", Value: []byte("10!")},
+		{Kind: model.EffectDeleteState, Key: "gone"},
+		{Kind: model.EffectBegin, Conversation: newHandle, From: "//shop/Inventory", To: "//shop/Audit", Lifetime: model.Forever},
+		{Kind: model.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//shop/Note", Properties: list, Body: []byte("first")}},
+		{Kind: model.EffectEnd, Conversation: newHandle},
+		{Kind: model.EffectEnd, Conversation: "c-1", Code: 127, Text: "enough"},
+		{Kind: model.EffectSendTo, Queue: "triaged", Message: broker.Outgoing{MessageID: "m", SessionID: "s", Delay: 1e9, TTL: 2e9, Body: []byte{}}},
 	})
 	if len(r.Spans) != 1 || r.Spans[0].Name != "work" || !r.Spans[0].Start.Equal(instant) {
 		t.Errorf("spans %+v", r.Spans)
@@ -117,13 +118,13 @@ func TestSDKLooksAndCommands(t *testing.T) {
 	inv.Unit.Messages[0].Body = []byte("look")
 	r := p.Run(t.Context(), inv)
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{
-		{Kind: broker.EffectCommandEnd, Queue: "shop", Conversation: "c-7", Code: 127, Text: "gone"},
-		{Kind: broker.EffectCommandEnable, Queue: "shop", Epoch: 3},
-		{Kind: broker.EffectTimer, Conversation: "c-1", After: 2 * time.Millisecond}, // never early
-		{Kind: broker.EffectTimer, Conversation: "c-1", Cron: "@daily", Zone: "Europe/Stockholm"},
-		{Kind: broker.EffectCancelTimer, Conversation: "c-1"},
-		{Kind: broker.EffectMove, Conversation: "c-1", Group: "g-9"},
+	wantEffects(t, r.Settlement.Effects, []model.Effect{
+		{Kind: model.EffectCommandEnd, Queue: "shop", Conversation: "c-7", Code: 127, Text: "gone"},
+		{Kind: model.EffectCommandEnable, Queue: "shop", Epoch: 3},
+		{Kind: model.EffectTimer, Conversation: "c-1", After: 2 * time.Millisecond}, // never early
+		{Kind: model.EffectTimer, Conversation: "c-1", Cron: "@daily", Zone: "Europe/Stockholm"},
+		{Kind: model.EffectCancelTimer, Conversation: "c-1"},
+		{Kind: model.EffectMove, Conversation: "c-1", Group: "g-9"},
 	})
 	if lines := of(r.Logs, "log"); len(lines) != 1 || lines[0] != "2 108 5 retrying a look id-0=0 id-1=1 id-3=3" {
 		t.Errorf("log %q", lines)

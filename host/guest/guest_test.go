@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 )
 
@@ -65,14 +66,14 @@ func load(t testing.TB, wasm []byte, opts Options) *Plugin {
 
 // effects is a broker's opinion about effects: by default it has none.
 type effects struct {
-	check func(ctx context.Context, e *broker.Effect) error
+	check func(ctx context.Context, e *model.Effect) error
 }
 
 const newHandle = "00000001-0000-4000-8000-000000000001"
 
 func (e effects) NewHandle(string) (string, error) { return newHandle, nil }
 
-func (e effects) CheckEffect(ctx context.Context, _ *broker.Unit, eff *broker.Effect) error {
+func (e effects) CheckEffect(ctx context.Context, _ *model.Unit, eff *model.Effect) error {
 	if e.check == nil {
 		return nil
 	}
@@ -81,7 +82,7 @@ func (e effects) CheckEffect(ctx context.Context, _ *broker.Unit, eff *broker.Ef
 
 // invocation is a first attempt at messages, which are of one group when the first has one.
 func invocation(messages ...broker.Message) *host.Invocation {
-	unit := &broker.Unit{ID: 1, Messages: messages}
+	unit := &model.Unit{ID: 1, Messages: messages}
 	if len(messages) > 0 && messages[0].Group != "" {
 		unit.Group = "g:" + messages[0].Group
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -41,7 +42,7 @@ func TestLinesAppearWhileTheAttemptRuns(t *testing.T) {
 	for range 2 { // the second attempt has another instance
 		log.Reset()
 		r := attemptOf(t, p, "tell")
-		wantRollback(t, r, broker.ReasonHandlerError, "no")
+		wantRollback(t, r, model.ReasonHandlerError, "no")
 		if meanwhile != before {
 			t.Errorf("while it ran the log had\n%s, want\n%s", meanwhile, before)
 		}

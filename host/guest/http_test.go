@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -83,8 +83,8 @@ func TestACallCarriesKeyHeadersAndBodies(t *testing.T) {
 	r := newRemote(t)
 	p := load(t, goGuest(t, "testdata/caller"), r.options(t, nil))
 	res := p.Run(t.Context(), calling("post", r.URL+"/201"))
-	want := "201 [1 2]POST payload " + broker.IdempotencyKey("shop", "uid", "post") + " ***"
-	if res.Settlement.Verdict != broker.VerdictCommit || len(res.Logs) != 1 || res.Logs[0].Text != want {
+	want := "201 [1 2]POST payload " + model.IdempotencyKey("shop", "uid", "post") + " ***"
+	if res.Settlement.Verdict != model.VerdictCommit || len(res.Logs) != 1 || res.Logs[0].Text != want {
 		t.Errorf("got %+v, want the line %q", res, want)
 	}
 	if len(res.Calls) != 1 || res.Calls[0].Method != "POST" || res.Calls[0].Status != 201 || !p.CallsOut() || p.opts.Confined {
@@ -94,7 +94,7 @@ func TestACallCarriesKeyHeadersAndBodies(t *testing.T) {
 		t.Errorf("the error keeps the secret: %s", res.Settlement.FailText)
 	}
 	r.gather.Add(10)
-	if res = p.Run(t.Context(), calling("parallel", r.URL+"/gather")); res.Settlement.Verdict != broker.VerdictCommit || len(res.Calls) != 10 {
+	if res = p.Run(t.Context(), calling("parallel", r.URL+"/gather")); res.Settlement.Verdict != model.VerdictCommit || len(res.Calls) != 10 {
 		t.Errorf("ten goroutines: %+v", res.Settlement)
 	}
 	if res = p.Run(t.Context(), calling("goroutines", "")); res.Settlement.FailText != "1" {
@@ -108,7 +108,7 @@ func TestWhichAttemptsArePostponed(t *testing.T) {
 	t.Parallel()
 	r := newRemote(t)
 	wasm := goGuest(t, "testdata/caller")
-	const postponed, short = broker.ReasonRemoteUnavailable, 2 * time.Second
+	const postponed, short = model.ReasonRemoteUnavailable, 2 * time.Second
 	for _, c := range []struct {
 		verb, url    string
 		limit        time.Duration
@@ -116,19 +116,19 @@ func TestWhichAttemptsArePostponed(t *testing.T) {
 		keeps        bool
 	}{
 		{"get", r.URL + "/503", 0, postponed, r.URL + ": HTTP 503 Service Unavailable; HTTP 503: GET", true},
-		{"get", r.URL + "/500", 0, broker.ReasonHandlerError, "HTTP 500", false},
+		{"get", r.URL + "/500", 0, model.ReasonHandlerError, "HTTP 500", false},
 		{"timeout", r.URL + "/hang", 0, postponed, "the handler cancelled the call", true},
 		{"postpone", "", 0, postponed, "not yet", true},
 		{"ignore", r.URL + "/503", 0, "", "", true},
 		{"dead", r.URL + "/503", 0, "", "", true},
-		{"panic", r.URL + "/503", 0, broker.ReasonTrap, "boom", false},
-		{"inject", r.URL + "/200", 0, broker.ReasonHandlerError, "the header A has a line break", false},
-		{"get", "https://api.test/x?key=1", 0, broker.ReasonCapabilityDenied, "lacks the capability http:https://api.test", false},
+		{"panic", r.URL + "/503", 0, model.ReasonTrap, "boom", false},
+		{"inject", r.URL + "/200", 0, model.ReasonHandlerError, "the header A has a line break", false},
+		{"get", "https://api.test/x?key=1", 0, model.ReasonCapabilityDenied, "lacks the capability http:https://api.test", false},
 		{"get", r.URL + "/hang", short, postponed, "when the attempt reached its time limit", false},
 		{"sleep", r.URL + "/503", short, postponed, "HTTP 503", false},
-		{"sleep", r.URL + "/200", short, broker.ReasonDeadlineExceeded, "", false},
-		{"spin", r.URL + "/503", 2 * short, broker.ReasonDeadlineExceeded, "", false},
-		{"repeat", r.URL + "/slow", short, broker.ReasonDeadlineExceeded, "", false},
+		{"sleep", r.URL + "/200", short, model.ReasonDeadlineExceeded, "", false},
+		{"spin", r.URL + "/503", 2 * short, model.ReasonDeadlineExceeded, "", false},
+		{"repeat", r.URL + "/slow", short, model.ReasonDeadlineExceeded, "", false},
 	} {
 		t.Run(c.verb+strings.TrimPrefix(c.url, r.URL), func(t *testing.T) {
 			// A short limit also bounds the start, which must not compete with a case that compiles or spins.
@@ -139,7 +139,7 @@ func TestWhichAttemptsArePostponed(t *testing.T) {
 			o.Limits.Time, o.Limits.HTTP.Calls = c.limit, 1000
 			res := load(t, wasm, o).Run(t.Context(), calling(c.verb, c.url))
 			s := res.Settlement
-			if s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) || (s.Verdict == broker.VerdictPostpone) != (c.reason == postponed) || res.InstanceLost == c.keeps {
+			if s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) || (s.Verdict == model.VerdictPostpone) != (c.reason == postponed) || res.InstanceLost == c.keeps {
 				t.Errorf("got verdict %d, %s: %s, instance lost %v", s.Verdict, s.FailReason, s.FailText, res.InstanceLost)
 			}
 			if c.verb == "postpone" && s.Pause != 90*time.Second {
@@ -157,7 +157,7 @@ func TestTheBrokersAddressIsDeniedAndCounts(t *testing.T) {
 	r := newRemote(t)
 	asBroker := &outbound.Network{Broker: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort(r.Listener.Addr().String())} }}
 	s := load(t, goGuest(t, "testdata/caller"), r.options(t, asBroker)).Run(t.Context(), calling("get", r.URL+"/200")).Settlement
-	if s.Verdict != broker.VerdictRollback || s.FailReason != broker.ReasonCapabilityDenied || strings.Count(s.FailText, "is the broker") != 1 || r.calls.Load() != 0 {
+	if s.Verdict != model.VerdictRollback || s.FailReason != model.ReasonCapabilityDenied || strings.Count(s.FailText, "is the broker") != 1 || r.calls.Load() != 0 {
 		t.Errorf("got %+v after %d calls", s, r.calls.Load())
 	}
 }
@@ -171,7 +171,7 @@ func TestACallEndsWithItsAttempt(t *testing.T) {
 	go func() { ended <- p.Run(ctx, calling("get", r.URL+"/hang")) }()
 	redistest.Eventually(t, "the call to arrive", func() bool { return r.hanging.Load() == 1 })
 	cancel()
-	if res := <-ended; res.Settlement.Verdict != broker.VerdictRelease {
+	if res := <-ended; res.Settlement.Verdict != model.VerdictRelease {
 		t.Errorf("got %+v", res.Settlement)
 	}
 	redistest.Eventually(t, "the call to be cancelled", func() bool { return r.hanging.Load() == 0 })
@@ -183,14 +183,14 @@ func TestAnInterceptorAnswersOrStopsACall(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/caller"), r.options(t, nil))
 	inv := calling("ignore", r.URL+"/200")
 	inv.HTTP = func(*host.HTTPRequest, host.HTTPTransport) (host.HTTPTransport, error) { return nil, io.ErrNoProgress }
-	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != broker.VerdictRollback || s.FailText != io.ErrNoProgress.Error() {
+	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictRollback || s.FailText != io.ErrNoProgress.Error() {
 		t.Errorf("stopped: %+v", s)
 	}
 	inv = calling("get", r.URL+"/200")
 	inv.HTTP = func(*host.HTTPRequest, host.HTTPTransport) (host.HTTPTransport, error) {
 		return func(context.Context) (*host.HTTPResponse, error) { return &host.HTTPResponse{Status: 429}, nil }, nil
 	}
-	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != broker.VerdictPostpone || r.calls.Load() != 0 {
+	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictPostpone || r.calls.Load() != 0 {
 		t.Errorf("answered: %+v after %d real calls", s, r.calls.Load())
 	}
 }
@@ -207,25 +207,25 @@ func TestNetHTTPInAPlugin(t *testing.T) {
 	}{
 		{"get", "/redirect?/200", "", "200 OK GET", 2},
 		{"goroutine", "/202", "", "202 Accepted GET", 1},
-		{"get", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
-		{"timeout", "/hang", broker.ReasonRemoteUnavailable, "Client.Timeout", 1},
+		{"get", "/redirect?https://elsewhere.test/", model.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
+		{"timeout", "/hang", model.ReasonRemoteUnavailable, "Client.Timeout", 1},
 		{"own transport", "/encoding", "", "200 OK gzip", 1},
-		{"own transport", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
+		{"own transport", "/redirect?https://elsewhere.test/", model.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
 		{"own server", "", "", "200 OK inside", 0},
 		{"usual", "/200", "", "200 OK GET", 1},
-		{"usual", "/redirect?https://elsewhere.test/", broker.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
+		{"usual", "/redirect?https://elsewhere.test/", model.ReasonCapabilityDenied, "http:https://elsewhere.test", 1},
 		{"no compression", "/encoding", "", "200 OK identity", 1},
-		{"header timeout", "/hang", broker.ReasonRemoteUnavailable, "ResponseHeaderTimeout", 1},
-		{"short headers", "/200", broker.ReasonHandlerError, "MaxResponseHeaderBytes", 1},
-		{"proxy", "/200", broker.ReasonHandlerError, "host.outbound.proxy", 0},
-		{"unix socket", "/200", broker.ReasonHandlerError, "connects to unix /tmp/api.sock", 0},
-		{"refusing dialer", "/200", broker.ReasonHandlerError, "not on the list", 0},
-		{"checking dialer", "/200", broker.ReasonHandlerError, "checks or uses its connection (private address", 0},
-		{"greeting dialer", "/200", broker.ReasonHandlerError, "checks or uses its connection (write", 0},
+		{"header timeout", "/hang", model.ReasonRemoteUnavailable, "ResponseHeaderTimeout", 1},
+		{"short headers", "/200", model.ReasonHandlerError, "MaxResponseHeaderBytes", 1},
+		{"proxy", "/200", model.ReasonHandlerError, "host.outbound.proxy", 0},
+		{"unix socket", "/200", model.ReasonHandlerError, "connects to unix /tmp/api.sock", 0},
+		{"refusing dialer", "/200", model.ReasonHandlerError, "not on the list", 0},
+		{"checking dialer", "/200", model.ReasonHandlerError, "checks or uses its connection (private address", 0},
+		{"greeting dialer", "/200", model.ReasonHandlerError, "checks or uses its connection (write", 0},
 		{"tuning dialer", "/200", "", "200 OK GET", 1},
-		{"client certificate", "/redirect?https://elsewhere.test/", broker.ReasonHandlerError, "tls.Config.Certificates", 1},
+		{"client certificate", "/redirect?https://elsewhere.test/", model.ReasonHandlerError, "tls.Config.Certificates", 1},
 		{"leave", "/200", "", "", 0},
-		{"resume", "/200", broker.ReasonHandlerError, "not started by the running handler", 0},
+		{"resume", "/200", model.ReasonHandlerError, "not started by the running handler", 0},
 	} {
 		res := p.Run(t.Context(), calling(c.verb, r.URL+c.path))
 		said := res.Settlement.FailText + fmt.Sprint(res.Logs)

@@ -14,9 +14,9 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 	"github.com/tetratelabs/wazero/sys"
 
-	"parley/broker"
 	"parley/host"
 	"parley/host/guest/internal/memfs"
+	"parley/internal/model"
 	"parley/internal/runner/meter"
 	"parley/internal/workflow"
 	"parley/sdk/abi"
@@ -285,7 +285,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 		keep = false
 	}
 	in.plugin.startCost.running.Add(int64(res.Elapsed))
-	mayBeCrowded := wasWorn && res.Settlement.FailReason == broker.ReasonMemoryLimit
+	mayBeCrowded := wasWorn && res.Settlement.FailReason == model.ReasonMemoryLimit
 	mayBeSpoiled := hadFailed && refusesRetry(inv, &res.Settlement)
 	if mayBeCrowded {
 		in.logRelease("it reached limits.memory on an instance that earlier attempts have grown")
@@ -314,7 +314,7 @@ func (in *instance) run(ctx context.Context, inv *host.Invocation, res *host.Res
 	}
 	if remembers && inv.ReportsCommits {
 		res.OnCommit = &in.uncommitted
-	} else if remembers && res.Settlement.Verdict == broker.VerdictCommit {
+	} else if remembers && res.Settlement.Verdict == model.VerdictCommit {
 		in.uncommitted.Committed(&res.Settlement)
 	}
 	return keep && !isFull && !in.discard && !in.leaksFiles() && !in.hasDeepStack()
@@ -328,13 +328,13 @@ func (in *instance) giveUp(inv *host.Invocation, err error) host.Result {
 	in.settleError(&res, err)
 	in.explainFileError(&res.Settlement)
 	failed, elapsed := res.Settlement, res.Elapsed
-	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
+	res.Settlement = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}
 	switch {
-	case failed.Verdict == broker.VerdictCommit:
+	case failed.Verdict == model.VerdictCommit:
 		res.Fault = fmt.Errorf("%w: it exits with code 0 before its handler is called", host.ErrNotStarted)
-	case failed.FailReason == broker.ReasonDeadlineExceeded:
+	case failed.FailReason == model.ReasonDeadlineExceeded:
 		res.Fault = fmt.Errorf("%w: %s: stopped after %v", host.ErrNotStarted, failed.FailReason, elapsed.Round(time.Second/10))
-	case failed.Verdict == broker.VerdictRollback:
+	case failed.Verdict == model.VerdictRollback:
 		res.Fault = fmt.Errorf("%w: %s: %s", host.ErrNotStarted, failed.FailReason, failed.FailText)
 	}
 	in.collect(&res)

@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/meter"
 	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
@@ -137,7 +138,7 @@ func (p *Plugin) start(ctx context.Context) error {
 	deadline := mono() + int64(max(p.opts.startTime(), leastStart))
 	in, err := p.instantiate(ctx, nil, deadline, nil)
 	if err != nil {
-		res := in.giveUp(&host.Invocation{Unit: &broker.Unit{}}, err)
+		res := in.giveUp(&host.Invocation{Unit: &model.Unit{}}, err)
 		text := "the host interrupted it"
 		if res.Fault != nil {
 			text = strings.TrimPrefix(res.Fault.Error(), host.ErrNotStarted.Error()+": ")

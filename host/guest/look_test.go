@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -38,11 +39,11 @@ func (l lookout) Peek(ctx context.Context, path string, from int64, limit int) (
 	return []broker.Message{first, second}[:min(limit, 2)], l.err
 }
 
-func (l lookout) Retained(context.Context, string) ([]broker.RetainedMessage, error) {
-	var rows []broker.RetainedMessage
+func (l lookout) Retained(context.Context, string) ([]model.RetainedMessage, error) {
+	var rows []model.RetainedMessage
 	for _, status := range []int{0, 1, 3} {
 		m := broker.Message{MessageID: "id-" + string(rune('0'+status)), Status: broker.StatusRetained, Body: l.body()}
-		rows = append(rows, broker.RetainedMessage{Message: m, RetainedStatus: status})
+		rows = append(rows, model.RetainedMessage{Message: m, RetainedStatus: status})
 	}
 	return rows, l.err
 }
@@ -87,14 +88,14 @@ func TestPeek(t *testing.T) {
 		p.field(second, abi.FieldStatus) != "retrying" || p.number(first, abi.NumberRetained) != 1 {
 		t.Error("the messages found are not what is there")
 	}
-	p.put(2000, broker.PropertyDeadLetterReason)
-	if n := p.call("message_property", second, 2000, uint64(len(broker.PropertyDeadLetterReason)), 3000, 4); n != 4 {
+	p.put(2000, model.PropertyDeadLetterReason)
+	if n := p.call("message_property", second, 2000, uint64(len(model.PropertyDeadLetterReason)), 3000, 4); n != 4 {
 		t.Errorf("the reason of a dead letter returned %d", n)
 	}
 	if got, _ := p.memory().Read(3000, 4); string(got) != "Mine" {
 		t.Errorf("the reason of a dead letter is %q", got)
 	}
-	if n := p.call("message_property", first, 2000, uint64(len(broker.PropertyDeadLetterReason)), 3000, 4); n != int64(abi.ErrNotFound) {
+	if n := p.call("message_property", first, 2000, uint64(len(model.PropertyDeadLetterReason)), 3000, 4); n != int64(abi.ErrNotFound) {
 		t.Errorf("the reason of a message that lives returned %d", n)
 	}
 	p.wipe()
@@ -176,7 +177,7 @@ func TestLookWaitsNoLongerThanTheGuestMay(t *testing.T) {
 	inv, ctx := invocation(plain("peek")), context.Context(nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if r := p.Run(ctx, inv); r.Settlement.Verdict != broker.VerdictRelease {
+	if r := p.Run(ctx, inv); r.Settlement.Verdict != model.VerdictRelease {
 		t.Errorf("a host that drains: %+v", r.Settlement)
 	}
 }
@@ -184,8 +185,8 @@ func TestLookWaitsNoLongerThanTheGuestMay(t *testing.T) {
 // TestCapabilityDenied: a handler that fails for want of a capability has that as the reason of its outcome.
 func TestCapabilityDenied(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/verbs"), Options{Peeker: lookout{}})
-	wantRollback(t, attemptOf(t, p, "peek"), broker.ReasonCapabilityDenied, "the plugin lacks the capability queue_peek: ERR_DENIED")
-	wantRollback(t, attemptOf(t, p, "enable"), broker.ReasonCapabilityDenied, "the plugin lacks the capability queue_enable: ERR_DENIED")
+	wantRollback(t, attemptOf(t, p, "peek"), model.ReasonCapabilityDenied, "the plugin lacks the capability queue_peek: ERR_DENIED")
+	wantRollback(t, attemptOf(t, p, "enable"), model.ReasonCapabilityDenied, "the plugin lacks the capability queue_enable: ERR_DENIED")
 	wantCommit(t, attemptOf(t, p, "peek quietly")) // it is the handler that decides
 	wantCommit(t, attemptOf(t, load(t, goGuest(t, "testdata/verbs"), Options{Peeker: lookout{}, Capabilities: []Capability{QueuePeek}}), "peek"))
 }

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // A wait for memory stops the attempt's clock, but not the handler's own timeouts, nor those of the servers that it calls. The host cannot tell
@@ -26,8 +26,8 @@ func (in *instance) excuseFailure(res *host.Result) {
 	if waited < max(minLongWait, res.Elapsed/longWaitShare) {
 		return
 	}
-	returnedError := s.Verdict == broker.VerdictRollback && s.FailReason == broker.ReasonHandlerError
-	if hasFailed := returnedError || s.Verdict == broker.VerdictDeadLetter; !hasFailed || !in.plugin.footprint.excuses.grant(in.inv) {
+	returnedError := s.Verdict == model.VerdictRollback && s.FailReason == model.ReasonHandlerError
+	if hasFailed := returnedError || s.Verdict == model.VerdictDeadLetter; !hasFailed || !in.plugin.footprint.excuses.grant(in.inv) {
 		return
 	}
 	in.logRelease("it failed after a wait for memory; raise host.memory_budget, or lower max_queue_readers",

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -35,8 +35,8 @@ type Options struct {
 	Capabilities   []Capability      // what the plugin may do; see Confined
 	Confined       bool              // it has only Capabilities; implied if those include one of Freedoms, such as State or a ToQueue grant
 	Secrets        *Secrets          // values for the SecretOf capabilities; nil: none
-	Peeker         broker.Peeker     // answers queue_peek; nil: it answers ERR_NOT_AVAILABLE
-	Retainer       broker.Retainer   // answers dialog_retained; nil: it answers ERR_NOT_AVAILABLE
+	Peeker         model.Peeker      // answers queue_peek; nil: it answers ERR_NOT_AVAILABLE
+	Retainer       model.Retainer    // answers dialog_retained; nil: it answers ERR_NOT_AVAILABLE
 	Deterministic  bool              // fixed random bytes and a clock that only counts its readings: same fuel for the same input
 	Seed           uint64            // of the random bytes of a deterministic plugin; each instance begins with it
 	HTTP           *outbound.Client  // sends the calls that Capabilities grant; nil: only an interceptor answers them

@@ -8,8 +8,8 @@ import (
 
 	"github.com/tetratelabs/wazero/sys"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/meter"
 	"parley/internal/runner/outbound"
 	"parley/internal/text/limittext"
@@ -20,41 +20,41 @@ import (
 func (in *instance) settle(res *host.Result, answer int32) (keep bool) {
 	s := &res.Settlement
 	if in.failCause != "" && in.inv.Unit.Messages[0].IsJob() {
-		s.Cause = broker.BoundCause(in.failCause)
+		s.Cause = model.BoundCause(in.failCause)
 	}
 	switch answer {
 	case abi.Commit:
 		in.flushOutput()
 		in.failuresInRow = 0
-		s.Verdict, s.Effects = broker.VerdictCommit, in.effects
+		s.Verdict, s.Effects = model.VerdictCommit, in.effects
 		return true
 	case abi.DeadLetter:
-		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, in.reason, in.description
+		s.Verdict, s.Reason, s.Description = model.VerdictDeadLetter, in.reason, in.description
 		return true // the handler returned normally; only its staged effects are dropped
 	}
 	text := in.failText
 	if text == "" {
 		text = in.blame(fmt.Sprintf("the handler returned %d", answer))
 	}
-	in.rollback(res, broker.ReasonHandlerError, text)
+	in.rollback(res, model.ReasonHandlerError, text)
 	return in.postponeReturned(res) || in.survivesFailure() // an outage must not destroy every instance
 }
 
 // rollback sets res to a rollback with the given reason.
 func (in *instance) rollback(res *host.Result, reason, text string) {
 	s := &res.Settlement
-	if in.denied != "" && reason == broker.ReasonHandlerError {
-		reason, text = broker.ReasonCapabilityDenied, fmt.Sprintf("the plugin lacks the capability %s: %s", in.describeDenial(), text)
+	if in.denied != "" && reason == model.ReasonHandlerError {
+		reason, text = model.ReasonCapabilityDenied, fmt.Sprintf("the plugin lacks the capability %s: %s", in.describeDenial(), text)
 		if in.inv != nil { // a module can also fail while it starts
 			in.inv.Workflow.LacksGrant()
 		}
 	}
-	if in.deniedAddress != "" && reason == broker.ReasonHandlerError {
-		if reason = broker.ReasonCapabilityDenied; !strings.Contains(text, in.deniedAddress) {
+	if in.deniedAddress != "" && reason == model.ReasonHandlerError {
+		if reason = model.ReasonCapabilityDenied; !strings.Contains(text, in.deniedAddress) {
 			text = in.deniedAddress + ": " + text
 		}
 	}
-	s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, text, in.pause
+	s.Verdict, s.FailReason, s.FailText, s.Pause = model.VerdictRollback, reason, text, in.pause
 }
 
 // describeDenial names the missing capability, and how to grant it.
@@ -70,9 +70,9 @@ func (in *instance) describeDenial() string {
 }
 
 // nameExceededLimit adds to an error the limit that a call has exceeded, since libraries replace that error with one such as "Connection error.".
-func (in *instance) nameExceededLimit(s *broker.Settlement) {
+func (in *instance) nameExceededLimit(s *model.Settlement) {
 	text := &s.FailText
-	if s.Verdict == broker.VerdictDeadLetter {
+	if s.Verdict == model.VerdictDeadLetter {
 		text = &s.Description
 	}
 	if r := in.refusal; (r.no == abi.ErrTooLarge || r.no == abi.ErrType) && strings.Contains(*text, r.no.Name()) && !strings.Contains(*text, r.said) {
@@ -98,62 +98,62 @@ func (in *instance) settleError(res *host.Result, err error) {
 	}
 	switch {
 	case errors.As(err, &stopped):
-		in.rollback(res, broker.ReasonHandlerError, in.redact(stopped.Error()))
+		in.rollback(res, model.ReasonHandlerError, in.redact(stopped.Error()))
 	case errors.Is(err, errReleased):
-		res.Settlement.Verdict = broker.VerdictRelease
+		res.Settlement.Verdict = model.VerdictRelease
 	case errors.Is(err, errNoAnswer):
-		res.Settlement.Verdict, res.Fault = broker.VerdictRelease, in.noAnswer()
+		res.Settlement.Verdict, res.Fault = model.VerdictRelease, in.noAnswer()
 	case errors.Is(err, meter.ErrDeadlineExceeded) && in.stepTimeout > 0:
-		in.rollback(res, broker.ReasonDeadlineExceeded, fmt.Sprintf("timed out after %v", in.stepTimeout))
+		in.rollback(res, model.ReasonDeadlineExceeded, fmt.Sprintf("timed out after %v", in.stepTimeout))
 		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrDeadlineExceeded):
 		text := fmt.Sprintf("stopped after its time limit of %v", limits.Time)
 		if in.statement != nil {
 			text += ", during an SQL statement"
 		}
-		in.rollback(res, broker.ReasonDeadlineExceeded, text+"; "+limittext.Raise("time", 2*limits.Time))
+		in.rollback(res, model.ReasonDeadlineExceeded, text+"; "+limittext.Raise("time", 2*limits.Time))
 		in.postponeTimedOut(res)
 	case errors.Is(err, meter.ErrFuelExhausted):
-		in.rollback(res, broker.ReasonFuelExhausted, fmt.Sprintf("stopped after its limit of %d work units; %s", limits.Fuel, limittext.Raise("fuel", 2*limits.Fuel)))
+		in.rollback(res, model.ReasonFuelExhausted, fmt.Sprintf("stopped after its limit of %d work units; %s", limits.Fuel, limittext.Raise("fuel", 2*limits.Fuel)))
 	case errors.Is(err, errStack):
-		in.rollback(res, broker.ReasonStackOverflow, fmt.Sprintf("stack overflow: more than %d MiB of call stack", maxStack>>20))
+		in.rollback(res, model.ReasonStackOverflow, fmt.Sprintf("stack overflow: more than %d MiB of call stack", maxStack>>20))
 	case errors.Is(err, errEffectLimit):
 		remedy := limittext.RaiseSize("effect_bytes", max(limits.EffectBytes, in.effectBytes))
 		if len(in.effects) >= limits.Effects {
 			remedy = limittext.Raise("effects", 10*limits.Effects)
 		}
-		in.rollback(res, broker.ReasonEffectLimit, fmt.Sprintf("at most %d effects of %d bytes may be staged; %s", limits.Effects, limits.EffectBytes, remedy))
+		in.rollback(res, model.ReasonEffectLimit, fmt.Sprintf("at most %d effects of %d bytes may be staged; %s", limits.Effects, limits.EffectBytes, remedy))
 	case errors.Is(err, errDenied):
-		in.rollback(res, broker.ReasonHandlerError, "it was stopped there")
+		in.rollback(res, model.ReasonHandlerError, "it was stopped there")
 	case errors.Is(err, errHostCalls):
-		in.rollback(res, broker.ReasonHostCallLimit, fmt.Sprintf("at most %d host calls may be made; %s", limits.HostCalls, limittext.Raise("host_calls", 10*limits.HostCalls)))
+		in.rollback(res, model.ReasonHostCallLimit, fmt.Sprintf("at most %d host calls may be made; %s", limits.HostCalls, limittext.Raise("host_calls", 10*limits.HostCalls)))
 	case errors.Is(err, errReplyLimit):
-		in.rollback(res, broker.ReasonOutputLimit, fmt.Sprintf("a reply may have at most %d bytes; %s", limits.Reply, limittext.RaiseSize("reply", max(int64(limits.Reply), in.stdout.total))))
+		in.rollback(res, model.ReasonOutputLimit, fmt.Sprintf("a reply may have at most %d bytes; %s", limits.Reply, limittext.RaiseSize("reply", max(int64(limits.Reply), in.stdout.total))))
 	case errors.As(err, &exit) && exit.ExitCode() == 0:
 		hasReturned = true
 		in.flushOutput()
-		res.Settlement.Verdict, res.Settlement.Effects = broker.VerdictCommit, in.effects
+		res.Settlement.Verdict, res.Settlement.Effects = model.VerdictCommit, in.effects
 	case exit != nil && exit.ExitCode() == uint32(abi.DeadLetter) && in.reason != "": // without a reason, 2 is a Go panic
 		hasReturned = true
-		res.Settlement.Verdict, res.Settlement.Reason, res.Settlement.Description = broker.VerdictDeadLetter, in.reason, in.description
+		res.Settlement.Verdict, res.Settlement.Reason, res.Settlement.Description = model.VerdictDeadLetter, in.reason, in.description
 	case in.memory.refused:
 		res.Trap = trapText(err)
-		in.rollback(res, broker.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s; it asked for %s, so %s", mib(limits.pages()),
+		in.rollback(res, model.ReasonMemoryLimit, fmt.Sprintf("it needs more memory than its limit of %s: %s; it asked for %s, so %s", mib(limits.pages()),
 			firstLine(res.Trap), mebibytes(int64(in.memory.wanted)+1<<20-1), limittext.RaiseSize("memory", int64(in.memory.wanted-1))))
 	case exit != nil:
-		in.rollback(res, broker.ReasonHandlerError, in.exitText(exit.ExitCode()))
+		in.rollback(res, model.ReasonHandlerError, in.exitText(exit.ExitCode()))
 		if exit.ExitCode() == 1 { // how a command, or AssemblyScript, returns a rollback; a Go panic exits with 2
 			hasReturned = true
 			in.postponeReturned(res)
 		}
 	default:
 		res.Trap = trapText(err)
-		reason := broker.ReasonTrap
+		reason := model.ReasonTrap
 		if strings.HasSuffix(firstLine(res.Trap), "stack overflow") { // the interpreter's own limit; "start function: " may be in front
-			reason = broker.ReasonStackOverflow
+			reason = model.ReasonStackOverflow
 		}
 		if strings.HasPrefix(in.failText, "stack overflow") { // a script engine reaches its own limit first
-			in.rollback(res, broker.ReasonStackOverflow, in.failText)
+			in.rollback(res, model.ReasonStackOverflow, in.failText)
 			return
 		}
 		text := firstLine(res.Trap)
@@ -230,7 +230,7 @@ func (in *instance) collect(res *host.Result) {
 	if in.logs.empty() && in.stdout.total == 0 && in.stderr.total == 0 {
 		return
 	}
-	if res.Settlement.Verdict == broker.VerdictRollback { // it may have the stack of a panic in the replay
+	if res.Settlement.Verdict == model.VerdictRollback { // it may have the stack of a panic in the replay
 		in.stderr.origins.keepReplayed()
 	}
 	now := in.now()

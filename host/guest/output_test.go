@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/tier"
 )
@@ -58,7 +58,7 @@ func TestOutputFlood(t *testing.T) {
 	if used := cputime.Used(t) - cpuBefore; used > time.Duration(runtime.GOMAXPROCS(0))*2*time.Second+soon { // the collector runs beside it
 		t.Errorf("it used %v of CPU time", used)
 	}
-	wantRollback(t, r, broker.ReasonDeadlineExceeded, "")
+	wantRollback(t, r, model.ReasonDeadlineExceeded, "")
 	for _, stream := range []string{"stdout", "stderr"} {
 		lines := of(r.Logs, stream)
 		if n := size(lines); n > 66<<10 || n < 50<<10 {
@@ -120,7 +120,7 @@ func TestLogFlood(t *testing.T) {
 	tier.Slow(t)
 	p := load(t, wat(t, "trouble"), Options{})
 	r := attemptOf(t, p, "k")
-	wantRollback(t, r, broker.ReasonHostCallLimit, "")
+	wantRollback(t, r, model.ReasonHostCallLimit, "")
 	lines := of(r.Logs, "log")
 	if n := size(lines); n > 66<<10 || len(lines) > maxLines+1 {
 		t.Errorf("%d lines of %d bytes are kept", len(lines), n)

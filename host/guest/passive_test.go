@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -39,7 +39,7 @@ func TestPassiveDataIsNotCompiled(t *testing.T) {
 		t.Errorf("got the compilations %+v and %+v, want only the second from the cache", first.Compilation(), second.Compilation())
 	}
 	for range 2 {
-		wantRollback(t, attemptOf(t, first, ""), broker.ReasonHandlerError, ">one")
-		wantRollback(t, attemptOf(t, second, ""), broker.ReasonHandlerError, ">two")
+		wantRollback(t, attemptOf(t, first, ""), model.ReasonHandlerError, ">one")
+		wantRollback(t, attemptOf(t, second, ""), model.ReasonHandlerError, ">two")
 	}
 }

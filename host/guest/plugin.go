@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/workflow"
 )
@@ -250,6 +250,6 @@ func (p *Plugin) Close(ctx context.Context) error {
 }
 
 // released returns the result of an attempt whose unit is released uncounted.
-func released(u *broker.Unit) host.Result {
-	return host.Result{Settlement: broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}}
+func released(u *model.Unit) host.Result {
+	return host.Result{Settlement: model.Settlement{Unit: u, Verdict: model.VerdictRelease}}
 }

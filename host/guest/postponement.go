@@ -3,22 +3,22 @@ package guest
 import (
 	"cmp"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // postponeReturned postpones a handler's own rollback if it asked for that, or if a destination was unavailable. A denied call always counts
 // as a failure.
 func (in *instance) postponeReturned(res *host.Result) bool {
 	s := &res.Settlement
-	if s.FailReason != broker.ReasonHandlerError {
+	if s.FailReason != model.ReasonHandlerError {
 		return false
 	}
 	if in.http != nil && in.http.Postpone(res) {
 		return true
 	}
 	if in.postponed {
-		s.Verdict, s.FailReason, s.FailText = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, cmp.Or(in.failText, "the handler asked to be postponed")
+		s.Verdict, s.FailReason, s.FailText = model.VerdictPostpone, model.ReasonRemoteUnavailable, cmp.Or(in.failText, "the handler asked to be postponed")
 		s.IsSnooze = in.pause > 0
 	}
 	return in.postponed

@@ -10,7 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestHostileGuestsUseUpTheirFuel: whatever a guest has others do for it is paid for, so a limit in units ends it long before its time.
@@ -21,8 +21,8 @@ func TestHostileGuestsUseUpTheirFuel(t *testing.T) {
 			limits := endlessLimits(time.Hour)
 			limits.Fuel = limit
 			r := attemptOf(t, load(t, h.wasm(), Options{Limits: limits}), "")
-			if reason := r.Settlement.FailReason; reason != broker.ReasonFuelExhausted && !strings.HasPrefix(h.name, "recursion") {
-				t.Errorf("got %+v, want %s", r.Settlement, broker.ReasonFuelExhausted)
+			if reason := r.Settlement.FailReason; reason != model.ReasonFuelExhausted && !strings.HasPrefix(h.name, "recursion") {
+				t.Errorf("got %+v, want %s", r.Settlement, model.ReasonFuelExhausted)
 			}
 			if r.Fuel > limit+5_000_000 { // a fill of 32 MiB
 				t.Errorf("got %d units used of %d", r.Fuel, limit)
@@ -56,8 +56,8 @@ func TestCallStackIsHeld(t *testing.T) {
 func TestEndlessRecursionInAStartFunction(t *testing.T) {
 	h := hostile{types: [][]byte{signatureOf("", "")}, helper: []byte("\x00" + call(1) + call(1) + "\x0b"), start: true}
 	_, err := Load(t.Context(), h.wasm(), Options{Limits: Limits{Time: time.Hour}})
-	if err == nil || !strings.Contains(err.Error(), broker.ReasonStackOverflow) || !strings.Contains(err.Error(), "more than 32 MiB") {
-		t.Errorf("got %v, want %s, and for our limit, not the runtime's", err, broker.ReasonStackOverflow)
+	if err == nil || !strings.Contains(err.Error(), model.ReasonStackOverflow) || !strings.Contains(err.Error(), "more than 32 MiB") {
+		t.Errorf("got %v, want %s, and for our limit, not the runtime's", err, model.ReasonStackOverflow)
 	}
 }
 

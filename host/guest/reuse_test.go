@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -17,19 +18,19 @@ func TestInstanceReuse(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{Limits: Limits{Time: 50 * time.Millisecond}})
 	for _, c := range []struct {
 		body    string
-		verdict broker.Verdict
+		verdict model.Verdict
 		reason  string
 	}{
-		{"u", broker.VerdictRollback, broker.ReasonTrap},
-		{"l", broker.VerdictRollback, broker.ReasonDeadlineExceeded},
-		{"0", broker.VerdictCommit, ""},
-		{"3", broker.VerdictRollback, broker.ReasonHandlerError},
-		{"r", broker.VerdictRollback, broker.ReasonStackOverflow},
+		{"u", model.VerdictRollback, model.ReasonTrap},
+		{"l", model.VerdictRollback, model.ReasonDeadlineExceeded},
+		{"0", model.VerdictCommit, ""},
+		{"3", model.VerdictRollback, model.ReasonHandlerError},
+		{"r", model.VerdictRollback, model.ReasonStackOverflow},
 	} {
 		r := attemptOf(t, p, c.body)
 		reason := r.Settlement.FailReason
-		if c.body == "r" && reason == broker.ReasonDeadlineExceeded {
-			reason = broker.ReasonStackOverflow // whichever limit is first
+		if c.body == "r" && reason == model.ReasonDeadlineExceeded {
+			reason = model.ReasonStackOverflow // whichever limit is first
 		}
 		if r.Settlement.Verdict != c.verdict || reason != c.reason {
 			t.Errorf("%s: %+v", c.body, r.Settlement)
@@ -48,17 +49,17 @@ func TestDeadLetterKeepsInstance(t *testing.T) {
 	for number := range int64(2) {
 		m := plain("d")
 		m.SequenceNumber, m.MessageID = number, fmt.Sprint("dead ", number)
-		if r := p.Run(t.Context(), invocation(m)); r.Settlement.Verdict != broker.VerdictDeadLetter || len(r.Settlement.Effects) > 0 {
+		if r := p.Run(t.Context(), invocation(m)); r.Settlement.Verdict != model.VerdictDeadLetter || len(r.Settlement.Effects) > 0 {
 			t.Fatalf("%+v", r.Settlement)
 		}
 		if n := p.Idle(); n != 1 {
 			t.Fatalf("%d instances wait after a dead letter, want 1", n)
 		}
 	}
-	if r := attemptOf(t, p, "b"); r.Settlement.Verdict != broker.VerdictRollback {
+	if r := attemptOf(t, p, "b"); r.Settlement.Verdict != model.VerdictRollback {
 		t.Errorf("the next attempt had another instance: %+v", r.Settlement)
 	}
-	if r := attemptOf(t, p, "9"); r.Settlement.Verdict != broker.VerdictRollback || p.Idle() != 0 {
+	if r := attemptOf(t, p, "9"); r.Settlement.Verdict != model.VerdictRollback || p.Idle() != 0 {
 		t.Errorf("after a rollback %d instances wait: %+v", p.Idle(), r.Settlement)
 	}
 }
@@ -72,10 +73,10 @@ func concurrent(t *testing.T, p *Plugin, workers, total int) {
 		wg.Go(func() {
 			for next.Add(1) <= int64(total) {
 				inv := invocation(plain("9"))
-				if r := p.Run(context.Background(), inv); r.Settlement.Verdict != broker.VerdictRollback || r.Settlement.Unit != inv.Unit {
+				if r := p.Run(context.Background(), inv); r.Settlement.Verdict != model.VerdictRollback || r.Settlement.Unit != inv.Unit {
 					t.Errorf("%+v", r.Settlement)
 				}
-				if r := p.Run(context.Background(), invocation(plain("b"))); r.Settlement.Verdict != broker.VerdictCommit {
+				if r := p.Run(context.Background(), invocation(plain("b"))); r.Settlement.Verdict != model.VerdictCommit {
 					t.Errorf("%+v", r.Settlement)
 				}
 			}
@@ -100,7 +101,7 @@ func TestPooledInstanceIsKept(t *testing.T) {
 			p := load(t, wat(t, "trouble"), c.opts)
 			wantCommit(t, attemptOf(t, p, "?")) // sets the global and commits
 			r := attemptOf(t, p, "b")
-			if same := r.Settlement.Verdict == broker.VerdictRollback; same != c.same {
+			if same := r.Settlement.Verdict == model.VerdictRollback; same != c.same {
 				t.Errorf("same instance: %v, want %v", same, c.same)
 			}
 		})
@@ -133,7 +134,7 @@ func burst(t *testing.T, p *Plugin, n int) {
 }
 
 func wantCommitOf(t *testing.T, p *Plugin) {
-	if r := p.Run(context.Background(), invocation(plain("p"))); r.Settlement.Verdict != broker.VerdictCommit {
+	if r := p.Run(context.Background(), invocation(plain("p"))); r.Settlement.Verdict != model.VerdictCommit {
 		t.Errorf("%+v", r.Settlement)
 	}
 }
@@ -149,7 +150,7 @@ func TestBurst(t *testing.T) {
 		wg.Go(func() {
 			inv := invocation(plain("c"))
 			inv.Unit.Messages[0].Conversation, inv.Unit.Group = newHandle, "g:1"
-			inv.Effects = effects{check: func(ctx context.Context, _ *broker.Effect) error {
+			inv.Effects = effects{check: func(ctx context.Context, _ *model.Effect) error {
 				n := running.Add(1)
 				for m := most.Load(); n > m && !most.CompareAndSwap(m, n); m = most.Load() {
 				}
@@ -157,7 +158,7 @@ func TestBurst(t *testing.T) {
 				running.Add(-1)
 				return nil
 			}}
-			if r := p.Run(context.Background(), inv); r.Settlement.Verdict != broker.VerdictRollback {
+			if r := p.Run(context.Background(), inv); r.Settlement.Verdict != model.VerdictRollback {
 				t.Errorf("%+v", r.Settlement)
 			}
 		})
@@ -167,7 +168,7 @@ func TestBurst(t *testing.T) {
 	wantCommit(t, attemptOf(t, other, ""))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if r := p.Run(ctx, invocation(plain("b"))); r.Settlement.Verdict != broker.VerdictRelease {
+	if r := p.Run(ctx, invocation(plain("b"))); r.Settlement.Verdict != model.VerdictRelease {
 		t.Errorf("a waiting attempt whose context ends: %+v", r.Settlement)
 	}
 	close(release)
@@ -184,11 +185,11 @@ func TestCloseWaits(t *testing.T) {
 		t.Fatal(err)
 	}
 	started := make(chan struct{})
-	verdict := make(chan broker.Verdict)
+	verdict := make(chan model.Verdict)
 	go func() {
 		inv := invocation(plain("e"))
 		var once sync.Once
-		inv.Effects = effects{check: func(context.Context, *broker.Effect) error {
+		inv.Effects = effects{check: func(context.Context, *model.Effect) error {
 			once.Do(func() { close(started) })
 			return broker.ErrQuota // the guest sends for ever
 		}}
@@ -199,13 +200,13 @@ func TestCloseWaits(t *testing.T) {
 	defer cancel()
 	closed := make(chan error)
 	go func() { closed <- p.Close(ctx) }()
-	if v := <-verdict; v != broker.VerdictRelease && v != broker.VerdictRollback {
+	if v := <-verdict; v != model.VerdictRelease && v != model.VerdictRollback {
 		t.Errorf("verdict %d", v)
 	}
 	if err := <-closed; err != nil {
 		t.Error(err)
 	}
-	if r := attemptOf(t, p, "b"); r.Settlement.Verdict != broker.VerdictRelease {
+	if r := attemptOf(t, p, "b"); r.Settlement.Verdict != model.VerdictRelease {
 		t.Errorf("a closed plugin ran: %+v", r.Settlement)
 	}
 	if err := p.Close(t.Context()); err != nil {
@@ -223,15 +224,15 @@ func TestSameBytesTwice(t *testing.T) {
 	if one.Digest() != two.Digest() {
 		t.Error("the digests differ")
 	}
-	wantRollback(t, attemptOf(t, two, "g"), broker.ReasonMemoryLimit, "limit of 1 MiB")
-	done := make(chan broker.Verdict)
+	wantRollback(t, attemptOf(t, two, "g"), model.ReasonMemoryLimit, "limit of 1 MiB")
+	done := make(chan model.Verdict)
 	go func() { done <- attemptOf(t, one, "p").Settlement.Verdict }()
 	if err := two.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if v := <-done; v != broker.VerdictCommit {
+	if v := <-done; v != model.VerdictCommit {
 		t.Errorf("verdict %d", v)
 	}
-	wantRollback(t, attemptOf(t, one, "u"), broker.ReasonTrap, "unreachable")
+	wantRollback(t, attemptOf(t, one, "u"), model.ReasonTrap, "unreachable")
 	wantCommit(t, attemptOf(t, one, "b"))
 }

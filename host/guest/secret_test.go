@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
@@ -53,12 +54,12 @@ func TestNoTextHoldsASecret(t *testing.T) {
 	})
 	inv := func(body string) *host.Invocation {
 		i := invocation(plain(body))
-		i.Effects = effects{check: func(_ context.Context, e *broker.Effect) error {
+		i.Effects = effects{check: func(_ context.Context, e *model.Effect) error {
 			return broker.ErrUnknownEntity.With("there is no queue %q", e.Queue)
 		}}
 		return i
 	}
-	for verb, verdict := range map[string]broker.Verdict{"commit": broker.VerdictCommit, "fail": broker.VerdictRollback, "panic": broker.VerdictRollback, "dead": broker.VerdictDeadLetter} {
+	for verb, verdict := range map[string]model.Verdict{"commit": model.VerdictCommit, "fail": model.VerdictRollback, "panic": model.VerdictRollback, "dead": model.VerdictDeadLetter} {
 		log.Reset()
 		r := p.Run(t.Context(), inv(verb))
 		if r.Settlement.Verdict != verdict {

@@ -14,7 +14,7 @@ import (
 	"github.com/tetratelabs/wazero"
 	"golang.org/x/sys/unix"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
@@ -197,7 +197,7 @@ func TestInstancesThatShareDataHaveTheirOwnSeeds(t *testing.T) {
 	seen := map[string]bool{}
 	for range 4 {
 		res := attemptOf(t, p, "seeded")
-		wantRollback(t, res, broker.ReasonHandlerError, "drew ")
+		wantRollback(t, res, model.ReasonHandlerError, "drew ")
 		seen[res.Settlement.FailText] = true
 	}
 	if len(seen) != 4 {
@@ -261,7 +261,7 @@ func TestLargePassiveDataIsOutsideOfTheHeap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantRollback(t, attemptOf(t, p, ""), broker.ReasonHandlerError, ">large")
+	wantRollback(t, attemptOf(t, p, ""), model.ReasonHandlerError, ">large")
 	if g := p.program; g.heapBytes >= minMappedSegment || g.mappedBytes() < minMappedSegment {
 		t.Errorf("%d bytes are in the heap, and %d are mapped", g.heapBytes, g.mappedBytes())
 	}

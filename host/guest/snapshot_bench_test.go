@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -82,7 +82,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			for p.Idle() < instances {
 				for range instances {
 					group.Go(func() {
-						if s := attemptOfType(b, p, "sleep").Settlement; s.Verdict != broker.VerdictCommit {
+						if s := attemptOfType(b, p, "sleep").Settlement; s.Verdict != model.VerdictCommit {
 							b.Error(s.FailText)
 						}
 					})

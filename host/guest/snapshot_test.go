@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -67,7 +68,7 @@ func loadStart(t *testing.T, start string, opts guest.Options) *guest.Plugin {
 }
 
 func attemptOfType(t testing.TB, p *guest.Plugin, kind string) host.Result {
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Type: kind, Body: []byte(`{"id": "a", "email": "a@example.com", "cents": 1}`)}}}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Type: kind, Body: []byte(`{"id": "a", "email": "a@example.com", "cents": 1}`)}}}
 	return p.Run(t.Context(), &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now})
 }
 

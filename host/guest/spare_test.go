@@ -3,14 +3,14 @@ package guest
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestSpare: an attempt that costs its instance says so, and the next one takes the spare that was made, which nobody has used.
 func TestSpare(t *testing.T) {
 	for _, policy := range []Instances{Pooled, PerAttempt} {
 		p := load(t, wat(t, "trouble"), Options{Instances: policy, MaxInstances: 1})
-		if r := attemptOf(t, p, "9"); !r.InstanceLost || r.Settlement.Verdict != broker.VerdictRollback || p.Idle() != 0 {
+		if r := attemptOf(t, p, "9"); !r.InstanceLost || r.Settlement.Verdict != model.VerdictRollback || p.Idle() != 0 {
 			t.Fatalf("%s: %+v, %d wait", policy, r, p.Idle())
 		}
 		p.MakeSpare(t.Context())

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/cputime"
 )
 
@@ -20,7 +21,7 @@ func attemptOf(t testing.TB, p *Plugin, body string) host.Result {
 
 func wantCommit(t testing.TB, r host.Result) {
 	t.Helper()
-	if r.Settlement.Verdict != broker.VerdictCommit {
+	if r.Settlement.Verdict != model.VerdictCommit {
 		t.Fatalf("got verdict %d (%s: %s), want a commit", r.Settlement.Verdict, r.Settlement.FailReason, r.Settlement.FailText)
 	}
 }
@@ -28,7 +29,7 @@ func wantCommit(t testing.TB, r host.Result) {
 func wantRollback(t testing.TB, r host.Result, reason, text string) {
 	t.Helper()
 	s := r.Settlement
-	if s.Verdict != broker.VerdictRollback || s.FailReason != reason || !strings.Contains(s.FailText, text) {
+	if s.Verdict != model.VerdictRollback || s.FailReason != reason || !strings.Contains(s.FailText, text) {
 		t.Fatalf("got verdict %d, %q, %q; want a rollback with %q, %q", s.Verdict, s.FailReason, s.FailText, reason, text)
 	}
 	if len(s.Effects) != 0 {
@@ -52,20 +53,20 @@ func TestDeadlineEvasion(t *testing.T) {
 		body   string
 		reason string
 	}{
-		{"A endless loop", trouble, "l", broker.ReasonDeadlineExceeded},
-		{"B call tree without a loop", tree, "", broker.ReasonDeadlineExceeded},
-		{"C endless recursion", trouble, "r", broker.ReasonStackOverflow},
-		{"host calls for ever", trouble, "h", broker.ReasonDeadlineExceeded},
-		{"names of 60 MiB for ever", trouble, "n", broker.ReasonDeadlineExceeded},
-		{"1,024 vectors for ever", trouble, "v", broker.ReasonDeadlineExceeded},
-		{"random bytes for ever", trouble, "z", broker.ReasonDeadlineExceeded},
+		{"A endless loop", trouble, "l", model.ReasonDeadlineExceeded},
+		{"B call tree without a loop", tree, "", model.ReasonDeadlineExceeded},
+		{"C endless recursion", trouble, "r", model.ReasonStackOverflow},
+		{"host calls for ever", trouble, "h", model.ReasonDeadlineExceeded},
+		{"names of 60 MiB for ever", trouble, "n", model.ReasonDeadlineExceeded},
+		{"1,024 vectors for ever", trouble, "v", model.ReasonDeadlineExceeded},
+		{"random bytes for ever", trouble, "z", model.ReasonDeadlineExceeded},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var r host.Result
 			took := cputime.Of(t, func() { r = attemptOf(t, c.plugin, c.body) })
 			reason := c.reason
-			if reason == broker.ReasonStackOverflow && r.Settlement.FailReason == broker.ReasonDeadlineExceeded {
-				reason = broker.ReasonDeadlineExceeded // the deadline came before the end of the stack
+			if reason == model.ReasonStackOverflow && r.Settlement.FailReason == model.ReasonDeadlineExceeded {
+				reason = model.ReasonDeadlineExceeded // the deadline came before the end of the stack
 			}
 			wantRollback(t, r, reason, "")
 			if took > soon {
@@ -80,7 +81,7 @@ func TestDeadlineEvasion(t *testing.T) {
 		onFakeClock(t, func(t *testing.T) {
 			sleeper := load(t, wat(t, "trouble"), Options{Limits: limits}) // time advances only if its channels belong to the bubble
 			r := attemptOf(t, sleeper, "s")
-			wantRollback(t, r, broker.ReasonDeadlineExceeded, "")
+			wantRollback(t, r, model.ReasonDeadlineExceeded, "")
 			if r.Elapsed > soon {
 				t.Errorf("it ran for %v of fake time", r.Elapsed)
 			}
@@ -93,13 +94,13 @@ func TestDeadlineEvasion(t *testing.T) {
 func TestBlockingBrokerIsCut(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{Limits: Limits{Time: 100 * time.Millisecond}})
 	inv := invocation(plain("e"))
-	inv.Effects = effects{check: func(ctx context.Context, _ *broker.Effect) error {
+	inv.Effects = effects{check: func(ctx context.Context, _ *model.Effect) error {
 		<-ctx.Done()
 		return ctx.Err()
 	}}
 	var r host.Result
 	onFakeClock(t, func(t *testing.T) { r = p.Run(t.Context(), inv) })
-	wantRollback(t, r, broker.ReasonDeadlineExceeded, "100ms")
+	wantRollback(t, r, model.ReasonDeadlineExceeded, "100ms")
 	if r.Elapsed > soon {
 		t.Errorf("it ran for %v of fake time", r.Elapsed)
 	}
@@ -113,18 +114,18 @@ func TestLimits(t *testing.T) {
 		reason string
 		text   string
 	}{
-		{"l", Limits{Fuel: 1_000_000}, broker.ReasonFuelExhausted, "1000000 work units"},
-		{"l", Limits{Time: 20 * time.Millisecond}, broker.ReasonDeadlineExceeded, "20ms"},
-		{"e", Limits{}, broker.ReasonEffectLimit, "at most 1000 effects"},
-		{"e", Limits{Effects: 3}, broker.ReasonEffectLimit, "at most 3 effects"},
-		{"E", Limits{}, broker.ReasonEffectLimit, "4194304 bytes"},
-		{"E", Limits{EffectBytes: 1024}, broker.ReasonEffectLimit, "set limits: {effect_bytes: 128KiB} for the plugin in the config file, or ask the operator"},
-		{"h", Limits{HostCalls: 100_000}, broker.ReasonHostCallLimit, "at most 100000 host calls may be made; set limits: {host_calls: 1000000}"},
-		{"g", Limits{}, broker.ReasonMemoryLimit, "limit of 512 MiB: unreachable; it asked for 513 MiB, so set limits: {memory: 1GiB}"},
-		{"r", Limits{}, broker.ReasonStackOverflow, "stack overflow"},
-		{"u", Limits{}, broker.ReasonTrap, "unreachable"},
-		{"9", Limits{}, broker.ReasonHandlerError, "the handler returned 9"},
-		{"3", Limits{}, broker.ReasonHandlerError, "exit code 3"},
+		{"l", Limits{Fuel: 1_000_000}, model.ReasonFuelExhausted, "1000000 work units"},
+		{"l", Limits{Time: 20 * time.Millisecond}, model.ReasonDeadlineExceeded, "20ms"},
+		{"e", Limits{}, model.ReasonEffectLimit, "at most 1000 effects"},
+		{"e", Limits{Effects: 3}, model.ReasonEffectLimit, "at most 3 effects"},
+		{"E", Limits{}, model.ReasonEffectLimit, "4194304 bytes"},
+		{"E", Limits{EffectBytes: 1024}, model.ReasonEffectLimit, "set limits: {effect_bytes: 128KiB} for the plugin in the config file, or ask the operator"},
+		{"h", Limits{HostCalls: 100_000}, model.ReasonHostCallLimit, "at most 100000 host calls may be made; set limits: {host_calls: 1000000}"},
+		{"g", Limits{}, model.ReasonMemoryLimit, "limit of 512 MiB: unreachable; it asked for 513 MiB, so set limits: {memory: 1GiB}"},
+		{"r", Limits{}, model.ReasonStackOverflow, "stack overflow"},
+		{"u", Limits{}, model.ReasonTrap, "unreachable"},
+		{"9", Limits{}, model.ReasonHandlerError, "the handler returned 9"},
+		{"3", Limits{}, model.ReasonHandlerError, "exit code 3"},
 	} {
 		t.Run(fmt.Sprintf("%s %+v", c.body, c.limits), func(t *testing.T) {
 			p := load(t, wat(t, "trouble"), Options{Limits: c.limits})
@@ -143,15 +144,15 @@ func TestFuelIsExact(t *testing.T) {
 	}
 	wantCommit(t, attemptOf(t, load(t, wat(t, "trouble"), Options{Limits: Limits{Fuel: used}}), "b"))
 	less := load(t, wat(t, "trouble"), Options{Limits: Limits{Fuel: used - 1}})
-	wantRollback(t, attemptOf(t, less, "b"), broker.ReasonFuelExhausted, "")
+	wantRollback(t, attemptOf(t, less, "b"), model.ReasonFuelExhausted, "")
 }
 
 // TestRefusedGrowthMayBeSurvived: only a trap after it is a rollback.
 func TestRefusedGrowthMayBeSurvived(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{Limits: Limits{Memory: 8 << 20}})
 	wantCommit(t, attemptOf(t, p, "G"))
-	wantRollback(t, attemptOf(t, p, "u"), broker.ReasonTrap, "")
-	wantRollback(t, attemptOf(t, p, "g"), broker.ReasonMemoryLimit, "limit of 8 MiB")
+	wantRollback(t, attemptOf(t, p, "u"), model.ReasonTrap, "")
+	wantRollback(t, attemptOf(t, p, "g"), model.ReasonMemoryLimit, "limit of 8 MiB")
 }
 
 // TestShutdownReleases: an attempt whose context ends is given back uncounted, at once.
@@ -166,10 +167,10 @@ func TestShutdownReleases(t *testing.T) {
 		if body == "s" {
 			took = time.Since(start) // on the fake clock
 		}
-		if r.Settlement.Verdict != broker.VerdictRelease || took > soon {
+		if r.Settlement.Verdict != model.VerdictRelease || took > soon {
 			t.Errorf("%s: got %+v after %v", body, r.Settlement, took)
 		}
-		if r := p.Run(ctx, invocation(plain("b"))); r.Settlement.Verdict != broker.VerdictRelease {
+		if r := p.Run(ctx, invocation(plain("b"))); r.Settlement.Verdict != model.VerdictRelease {
 			t.Errorf("an attempt began after the end: %+v", r.Settlement)
 		}
 		wantCommit(t, attemptOf(t, p, "b"))
@@ -182,18 +183,18 @@ func TestShutdownReleases(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	p := load(t, wat(t, "trouble"), Options{})
 	r := attemptOf(t, p, "d")
-	if s := r.Settlement; s.Verdict != broker.VerdictDeadLetter || s.Reason != "TooBad" || s.Description != "TooBadReason" {
+	if s := r.Settlement; s.Verdict != model.VerdictDeadLetter || s.Reason != "TooBad" || s.Description != "TooBadReason" {
 		t.Errorf("dead letter: %+v", s)
 	}
 	r = attemptOf(t, p, "a")
-	if s := r.Settlement; s.Verdict != broker.VerdictRollback || s.Pause != 1500*time.Millisecond {
+	if s := r.Settlement; s.Verdict != model.VerdictRollback || s.Pause != 1500*time.Millisecond {
 		t.Errorf("retry_after: %+v", s)
 	}
 	r = attemptOf(t, p, "9")
 	if s := r.Settlement; s.Pause >= 0 {
 		t.Errorf("no pause was asked for: %+v", s)
 	}
-	wantRollback(t, attemptOf(t, p, "c"), broker.ReasonHandlerError, "the handler returned 1")
+	wantRollback(t, attemptOf(t, p, "c"), model.ReasonHandlerError, "the handler returned 1")
 }
 
 // TestRefusalIsTheErrorText: a handler that says nothing leaves the broker's words as its error.
@@ -202,11 +203,11 @@ func TestRefusalIsTheErrorText(t *testing.T) {
 	m := plain("c")
 	m.Conversation, m.Group = newHandle, "g1"
 	inv := invocation(m)
-	inv.Effects = effects{check: func(_ context.Context, e *broker.Effect) error {
-		if e.Kind != broker.EffectEnd || e.Conversation != newHandle {
+	inv.Effects = effects{check: func(_ context.Context, e *model.Effect) error {
+		if e.Kind != model.EffectEnd || e.Conversation != newHandle {
 			t.Errorf("staged %+v", e)
 		}
 		return broker.ErrConversationState
 	}}
-	wantRollback(t, p.Run(t.Context(), inv), broker.ReasonHandlerError, "8427")
+	wantRollback(t, p.Run(t.Context(), inv), model.ReasonHandlerError, "8427")
 }

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // endless are guests that never end by themselves, by the body that has the guest of a language do it.
@@ -130,7 +130,7 @@ func stopped(t testing.TB, p *Plugin, body string) float64 {
 	start := time.Now()
 	r := p.Run(context.Background(), inv)
 	took := time.Since(start)
-	if s := r.Settlement; s.Verdict != broker.VerdictRollback {
+	if s := r.Settlement; s.Verdict != model.VerdictRollback {
 		t.Errorf("%q ended with verdict %d (%s)", body, s.Verdict, s.FailText)
 	}
 	return float64(took)
@@ -175,7 +175,7 @@ func spinning(t testing.TB, ctx context.Context, p *Plugin, n int) (end func()) 
 	var wg sync.WaitGroup
 	for range n {
 		wg.Go(func() {
-			if r := p.Run(ctx, invocation(plain("l"))); r.Settlement.Verdict != broker.VerdictRelease {
+			if r := p.Run(ctx, invocation(plain("l"))); r.Settlement.Verdict != model.VerdictRelease {
 				t.Errorf("a guest that spins ended with %+v", r.Settlement)
 			}
 		})

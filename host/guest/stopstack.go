@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
 // stopReasons are those of a guest that the host stopped, or that trapped, at a limit. It had no chance to say where it was.
-var stopReasons = []string{broker.ReasonDeadlineExceeded, broker.ReasonFuelExhausted, broker.ReasonMemoryLimit}
+var stopReasons = []string{model.ReasonDeadlineExceeded, model.ReasonFuelExhausted, model.ReasonMemoryLimit}
 
 // What a stopped guest may use to tell its stack.
 const (

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -144,11 +144,11 @@ func (in *instance) collectTelemetry(res *host.Result) {
 	}
 }
 
-func failureOf(s *broker.Settlement) (text string, failed bool) {
+func failureOf(s *model.Settlement) (text string, failed bool) {
 	switch s.Verdict {
-	case broker.VerdictRollback, broker.VerdictPostpone:
+	case model.VerdictRollback, model.VerdictPostpone:
 		return s.FailText, true
-	case broker.VerdictDeadLetter:
+	case model.VerdictDeadLetter:
 		return s.Reason + ": " + s.Description, true
 	}
 	return "", false

@@ -14,8 +14,8 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 	"go.opentelemetry.io/otel/attribute"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/meter"
 	"parley/sdk/abi"
 )
@@ -102,7 +102,7 @@ func TestAFailedAttemptMarksItsOpenSpans(t *testing.T) {
 	p := newProxy(t, Options{}, dialogInvocation())
 	p.with("span_end", p.with("span_start", "done"))
 	p.with("span_start", "open")
-	res := host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRollback, FailText: "boom"}}
+	res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailText: "boom"}}
 	p.in.collect(&res)
 	if res.Spans[0].Failed || !res.Spans[1].Failed || res.Spans[1].Error != "boom" {
 		t.Errorf("%+v", res.Spans)

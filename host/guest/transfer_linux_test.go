@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // benchmarkPeak reports the most memory that the process has during concurrent attempts, and how much it had before.
@@ -21,7 +21,7 @@ func benchmarkPeak(b *testing.B, o Options, attempts int, verb string, mebibytes
 		var all sync.WaitGroup
 		for range attempts {
 			all.Go(func() {
-				if s := m.deliver(verb, mebibytes).Settlement; s.Verdict != broker.VerdictCommit {
+				if s := m.deliver(verb, mebibytes).Settlement; s.Verdict != model.VerdictCommit {
 					b.Error(s.FailText)
 				}
 			})

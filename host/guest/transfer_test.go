@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -73,7 +73,7 @@ func (m *mover) deliver(verb string, mebibytes int) host.Result {
 	for {
 		inv := calling(verb, fmt.Sprint(mebibytes, " ", m.url))
 		inv.Unit.Messages[0].StoredUID = uid
-		if res := m.Run(context.Background(), inv); res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
+		if res := m.Run(context.Background(), inv); res.Settlement.Verdict != model.VerdictRelease || res.Fault != nil {
 			return res
 		}
 	}
@@ -81,7 +81,7 @@ func (m *mover) deliver(verb string, mebibytes int) host.Result {
 
 func wantLine(t testing.TB, res host.Result, want string) {
 	t.Helper()
-	if res.Settlement.Verdict != broker.VerdictCommit || len(res.Logs) != 1 || res.Logs[0].Text != want {
+	if res.Settlement.Verdict != model.VerdictCommit || len(res.Logs) != 1 || res.Logs[0].Text != want {
 		t.Errorf("got %v %s, logs %v, want %q", res.Settlement.Verdict, res.Settlement.FailText, res.Logs, want)
 	}
 }
@@ -100,15 +100,15 @@ func TestLargeFiles(t *testing.T) {
 	})
 	t.Run("a bad request is no outage", func(t *testing.T) {
 		for verb, want := range map[string]string{"short": "its stated length is", "broken": "the source broke", "host": "Request.Host", "trailer": "Request.Trailer"} {
-			wantRollback(t, m.move(verb, 1), broker.ReasonHandlerError, want)
-			wantRollback(t, m.move(verb, 3), broker.ReasonHandlerError, want)
+			wantRollback(t, m.move(verb, 1), model.ReasonHandlerError, want)
+			wantRollback(t, m.move(verb, 3), model.ReasonHandlerError, want)
 		}
 	})
 	t.Run("a stated limit covers the whole request", func(t *testing.T) {
 		limited := newMover(t, Options{Limits: Limits{HTTP: outbound.Limits{Request: 2 << 20}}})
 		for _, verb := range []string{"stream", "file", "whole"} {
 			res := limited.move(verb, 3)
-			if wantRollback(t, res, broker.ReasonHandlerError, "limits: {http_request: 4MiB}"); res.Usage.HTTPRequest <= 2<<20 {
+			if wantRollback(t, res, model.ReasonHandlerError, "limits: {http_request: 4MiB}"); res.Usage.HTTPRequest <= 2<<20 {
 				t.Errorf("%s used %d bytes", verb, res.Usage.HTTPRequest)
 			}
 		}
@@ -120,11 +120,11 @@ func TestLargeFiles(t *testing.T) {
 		for _, size := range []int{8, 16, 28} {
 			wantCommit(t, small.deliver("keep", size))
 		}
-		if s := small.move("churn", 36).Settlement; s.Verdict != broker.VerdictRelease {
+		if s := small.move("churn", 36).Settlement; s.Verdict != model.VerdictRelease {
 			t.Errorf("beside what others have left: %+v", s)
 		}
 		wantCommit(t, small.move("keep", 8))
-		wantRollback(t, small.move("churn", 70), broker.ReasonMemoryLimit, "limits: {memory: 128MiB}") // the same uid, so no further chance
+		wantRollback(t, small.move("churn", 70), model.ReasonMemoryLimit, "limits: {memory: 128MiB}") // the same uid, so no further chance
 	})
 	t.Run("a leftover timer's file reaches no other message", func(t *testing.T) {
 		own := newMover(t, Options{})

@@ -13,8 +13,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -78,7 +78,7 @@ func TestTriageIsTheSameMetered(t *testing.T) {
 	tier.NoRace(t)
 	wasm := goGuest(t, triage)
 	p, u := load(t, wasm, Options{}), newUnmetered(t, bare, wasm)
-	count := make(map[broker.Verdict]int)
+	count := make(map[model.Verdict]int)
 	for _, inv := range webhooks(t) {
 		got, want := p.Run(t.Context(), inv), u.run(inv)
 		if !reflect.DeepEqual(got.Settlement, want.Settlement) {
@@ -89,7 +89,7 @@ func TestTriageIsTheSameMetered(t *testing.T) {
 		}
 		count[got.Settlement.Verdict]++
 	}
-	if count[broker.VerdictCommit] != 235 || count[broker.VerdictDeadLetter] != 38 {
+	if count[model.VerdictCommit] != 235 || count[model.VerdictDeadLetter] != 38 {
 		t.Errorf("counts by verdict: %v, want 235 commits and 38 dead letters", count)
 	}
 }
@@ -118,7 +118,7 @@ func BenchmarkTriage(b *testing.B) {
 		for i, inv := range hooks {
 			for m, run := range runs {
 				start := time.Now()
-				if r := run(inv); r.Settlement.Verdict == broker.VerdictRollback {
+				if r := run(inv); r.Settlement.Verdict == model.VerdictRollback {
 					b.Fatalf("%s: %+v", mode(m), r.Settlement)
 				}
 				took := time.Since(start).Seconds()

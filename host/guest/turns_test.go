@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/system/buildinfo"
 )
 
@@ -31,7 +31,7 @@ func TestOtherPluginsTurnsCostAnAttemptNothing(t *testing.T) {
 		yield()
 	}
 	result := attemptOf(t, p, "l")
-	wantRollback(t, result, broker.ReasonDeadlineExceeded, "40ms")
+	wantRollback(t, result, model.ReasonDeadlineExceeded, "40ms")
 	if result.Elapsed < 3*limits.Time {
 		t.Errorf("with a ninth of the turns, it was stopped after %v", result.Elapsed)
 	}

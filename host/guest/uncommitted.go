@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -49,7 +50,7 @@ func (r *uncommitted) slotOf(m *broker.Message) *ranMessage {
 }
 
 // add notes that the instance runs u, and reports whether it can remember more.
-func (r *uncommitted) add(u *broker.Unit) (hasRoom bool) {
+func (r *uncommitted) add(u *model.Unit) (hasRoom bool) {
 	if r.recent == nil {
 		r.recent, r.displaced, r.deadIDs = new([recentSlots]ranMessage), map[int64]uint64{}, map[uint64]bool{}
 	}
@@ -70,21 +71,21 @@ func (r *uncommitted) add(u *broker.Unit) (hasRoom bool) {
 	return hasRoom
 }
 
-func (r *uncommitted) addDeadLetters(u *broker.Unit, s *broker.Settlement) {
-	if s.Verdict == broker.VerdictDeadLetter {
+func (r *uncommitted) addDeadLetters(u *model.Unit, s *model.Settlement) {
+	if s.Verdict == model.VerdictDeadLetter {
 		for i := range u.Messages {
 			r.deadIDs[idHash(&u.Messages[i])] = true
 		}
 	}
 	for i := range s.Effects {
-		if e := &s.Effects[i]; e.Kind == broker.EffectDeadLetter {
+		if e := &s.Effects[i]; e.Kind == model.EffectDeadLetter {
 			r.deadIDs[idHash(&u.Messages[e.Index])] = true
 		}
 	}
 }
 
 // Committed implements host.CommitListener.
-func (r *uncommitted) Committed(s *broker.Settlement) {
+func (r *uncommitted) Committed(s *model.Settlement) {
 	messages := s.Unit.Messages
 	singles := map[int]bool{} // which the commit has retried, deferred or dead-lettered
 	for i := range s.Effects {
@@ -102,7 +103,7 @@ func (r *uncommitted) Committed(s *broker.Settlement) {
 }
 
 // hasAnyOf reports whether the instance has run a message of u without a commit.
-func (r *uncommitted) hasAnyOf(u *broker.Unit) bool {
+func (r *uncommitted) hasAnyOf(u *model.Unit) bool {
 	if r.recent == nil {
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // The module trouble sets a global at the body ?, and rolls back at the body b if that is set.
@@ -19,7 +20,7 @@ func TestAnInstanceNeverGetsAMessageAgainWithoutItsCommit(t *testing.T) {
 		"resubmitted":              {func(*host.Result) {}, func(m *broker.Message) { m.SequenceNumber, m.ResubmitCount = 99, 1 }, false},
 		"another message, same id": {func(*host.Result) {}, func(m *broker.Message) { m.SequenceNumber = 99 }, true},
 		"retried singly": {func(r *host.Result) {
-			r.Settlement.Effects = []broker.Effect{{Kind: broker.EffectRetry}}
+			r.Settlement.Effects = []model.Effect{{Kind: model.EffectRetry}}
 			r.OnCommit.Committed(&r.Settlement)
 		}, func(*broker.Message) {}, false},
 	} {
@@ -30,7 +31,7 @@ func TestAnInstanceNeverGetsAMessageAgainWithoutItsCommit(t *testing.T) {
 		c.settle(&result)
 		again := plain("b")
 		c.next(&again)
-		if isReused := p.Run(t.Context(), invocation(again)).Settlement.Verdict == broker.VerdictRollback; isReused != c.isReused {
+		if isReused := p.Run(t.Context(), invocation(again)).Settlement.Verdict == model.VerdictRollback; isReused != c.isReused {
 			t.Errorf("%s: the instance was used again: %v", name, isReused)
 		}
 	}
@@ -52,9 +53,9 @@ func TestAnOutageCostsOneStartForEachRound(t *testing.T) {
 }
 
 func TestAnInstanceNeverGetsItsDeadLetterBackAsANewMessage(t *testing.T) {
-	for _, settlement := range []broker.Settlement{
-		{Verdict: broker.VerdictDeadLetter},
-		{Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectDeadLetter}}},
+	for _, settlement := range []model.Settlement{
+		{Verdict: model.VerdictDeadLetter},
+		{Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectDeadLetter}}},
 	} {
 		var ran uncommitted
 		unit := invocation(plain("a")).Unit
@@ -69,12 +70,12 @@ func TestAnInstanceNeverGetsItsDeadLetterBackAsANewMessage(t *testing.T) {
 
 func TestMessagesThatShareASlotAreEachRemembered(t *testing.T) {
 	var ran uncommitted
-	units := make([]*broker.Unit, 3)
+	units := make([]*model.Unit, 3)
 	for i := range units {
-		units[i] = &broker.Unit{Messages: []broker.Message{{SequenceNumber: int64(1 + i*recentSlots)}}}
+		units[i] = &model.Unit{Messages: []broker.Message{{SequenceNumber: int64(1 + i*recentSlots)}}}
 		ran.add(units[i])
 	}
-	ran.Committed(&broker.Settlement{Unit: units[1]})
+	ran.Committed(&model.Settlement{Unit: units[1]})
 	for i, want := range []bool{true, false, true} {
 		if got := ran.hasAnyOf(units[i]); got != want {
 			t.Errorf("message %d is remembered: %v", i, got)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/abi"
 )
@@ -70,8 +71,8 @@ func TestLeftoverGoroutine(t *testing.T) {
 	wantCommit(t, attemptOf(t, p, "leave"))
 	r := attemptOf(t, p, "look")
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("look")}},
+	wantEffects(t, r.Settlement.Effects, []model.Effect{
+		{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("look")}},
 	})
 	if lines := of(r.Logs, "log"); len(lines) != 1 || lines[0] != "left: ERR_NO_UNIT ERR_NO_UNIT ERR_NO_UNIT 0 messages" {
 		t.Errorf("log %q", lines)
@@ -84,8 +85,8 @@ func TestSDKDeadLettersOfOne(t *testing.T) {
 	p := load(t, goGuest(t, "testdata/leftover"), Options{})
 	r := p.Run(t.Context(), invocation(plain("sort"), plain("bad"), plain("good")))
 	wantCommit(t, r)
-	wantEffects(t, r.Settlement.Effects, []broker.Effect{
-		{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad", Text: "it is bad"},
-		{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("good")}},
+	wantEffects(t, r.Settlement.Effects, []model.Effect{
+		{Kind: model.EffectDeadLetter, Index: 1, Reason: "Bad", Text: "it is bad"},
+		{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("good")}},
 	})
 }

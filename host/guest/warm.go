@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // A Warm plugin keeps an instance whose handler has returned an error. That attempt may have spoiled its variables, so such an instance decides
@@ -67,9 +67,9 @@ func (p *Plugin) needsUnfailedInstance(ctx context.Context, inv *host.Invocation
 }
 
 // refusesRetry reports whether the handler itself has asked for a dead letter, or for the end of its step's attempts.
-func refusesRetry(inv *host.Invocation, s *broker.Settlement) bool {
-	isDeadLetter := func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter }
-	return s.Verdict == broker.VerdictDeadLetter || slices.ContainsFunc(s.Effects, isDeadLetter) || inv.Workflow.HasFailedFatally()
+func refusesRetry(inv *host.Invocation, s *model.Settlement) bool {
+	isDeadLetter := func(e model.Effect) bool { return e.Kind == model.EffectDeadLetter }
+	return s.Verdict == model.VerdictDeadLetter || slices.ContainsFunc(s.Effects, isDeadLetter) || inv.Workflow.HasFailedFatally()
 }
 
 // askSecondOpinion has the unit's next attempt run on an instance that has never failed.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -21,14 +21,14 @@ func statefulPlugin(t *testing.T, policy Instances) (*Plugin, func(body string, 
 		m := plain(body)
 		m.DeliveryCount, m.SequenceNumber = attempt-1, int64(len(body))
 		inv := invocation(m)
-		inv.IsLastAttempt = func(context.Context, *broker.Unit) bool { return attempt == lastAttempt }
+		inv.IsLastAttempt = func(context.Context, *model.Unit) bool { return attempt == lastAttempt }
 		return p.Run(t.Context(), inv)
 	}
 }
 
 func wantFailureNumber(t *testing.T, r host.Result, ofInstance int) {
 	t.Helper()
-	wantRollback(t, r, broker.ReasonHandlerError, fmt.Sprintf("attempt %d failed", ofInstance))
+	wantRollback(t, r, model.ReasonHandlerError, fmt.Sprintf("attempt %d failed", ofInstance))
 }
 
 func TestAWarmInstanceSurvivesOnlyAnError(t *testing.T) {
@@ -70,11 +70,11 @@ func TestALastAttemptRunsOnAnInstanceThatHasNeverFailed(t *testing.T) {
 
 func TestAnInstanceThatHasFailedMakesNoDeadLetter(t *testing.T) {
 	_, run := statefulPlugin(t, Warm)
-	for body, want := range map[string]broker.Verdict{"reject if spoiled": broker.VerdictCommit, "reject": broker.VerdictDeadLetter} {
+	for body, want := range map[string]model.Verdict{"reject if spoiled": model.VerdictCommit, "reject": model.VerdictDeadLetter} {
 		run("fail", 1)
 		run("fail", lastAttempt) // now two have failed
 		first, second := run(body, 1).Settlement.Verdict, run(body, 1).Settlement.Verdict
-		if first != broker.VerdictRelease || second != want {
+		if first != model.VerdictRelease || second != want {
 			t.Errorf("%s: the verdicts are %d and %d", body, first, second)
 		}
 	}

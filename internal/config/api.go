@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // API configures the HTTP API. A nil limit has the default of package httpapi.
@@ -84,7 +85,7 @@ func (c *checker) api() {
 	c.consoleOIDC()
 	c.atLeast(a.MaxRequests, 1, "host", "api", "max_requests")
 	c.atLeast(a.MaxStreams, 1, "host", "api", "max_streams")
-	if w := a.IdempotencyWindow; w != nil && (time.Duration(*w) < time.Second || time.Duration(*w) > broker.MaxIdempotencyWindow) {
+	if w := a.IdempotencyWindow; w != nil && (time.Duration(*w) < time.Second || time.Duration(*w) > model.MaxIdempotencyWindow) {
 		c.bad("idempotency_window must be 1s to 7d", "host", "api", "idempotency_window")
 	}
 }
@@ -190,7 +191,7 @@ func (c *checker) webhookType(i int, w *Webhook) {
 	case strings.Contains(w.Type, "{event}"):
 		c.bad("type is a fixed name; to use each delivery's event, write type_from_event: on", "webhooks", i, key)
 	case !fromEvent:
-		c.refuse(cmp.Or(broker.CheckPlainType(w.Type), broker.CheckOutgoing(&broker.Outgoing{Type: w.Type}, broker.DefaultMaxMessageSize)), "webhooks", i, key)
+		c.refuse(cmp.Or(model.CheckPlainType(w.Type), model.CheckOutgoing(&broker.Outgoing{Type: w.Type}, broker.DefaultMaxMessageSize)), "webhooks", i, key)
 	}
 }
 
@@ -198,7 +199,7 @@ const maxSignalWait = 7 * 24 * time.Hour
 
 func (c *checker) webhookSignal(i int, w *Webhook) {
 	s := w.Signal
-	c.refuse(broker.CheckID("signal name", s.Name, broker.MaxIDChars), "webhooks", i, "signal", "name")
+	c.refuse(model.CheckID("signal name", s.Name, model.MaxIDChars), "webhooks", i, "signal", "name")
 	if !isJSONPath(s.Job) {
 		c.bad("signal.job says where the body has the job's id: write keys and indexes joined by dots, such as data.items.0.order", "webhooks", i, "signal", "job")
 	}

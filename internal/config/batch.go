@@ -5,9 +5,10 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-// CheckBatch is broker.CheckBatch for a handler that may have no batch_wait. stored are the settings of its queue unless f defines that, or nil.
+// CheckBatch is model.CheckBatch for a handler that may have no batch_wait. stored are the settings of its queue unless f defines that, or nil.
 func (f *File) CheckBatch(path string, top int, wait *time.Duration, stored *broker.QueueSettings) error {
 	if wait == nil {
 		return nil
@@ -23,5 +24,5 @@ func (f *File) CheckBatch(path string, top int, wait *time.Duration, stored *bro
 	if i := slices.IndexFunc(all, func(q broker.QueueSettings) bool { return q.Name == name }); i >= 0 {
 		stored = &all[i]
 	}
-	return broker.CheckBatch(path, top, *wait, stored)
+	return model.CheckBatch(path, top, *wait, stored)
 }

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // noteBlank keeps the error for the first key without a value, which is what a template tool leaves of an unset variable. Only a field with the tag
@@ -50,7 +51,7 @@ func (f *File) CheckPrune(known *broker.Definitions, preview func() ([]api.Chang
 	}
 	for _, change := range changes {
 		removed := broker.Ref{Kind: broker.EntityKind(change.Kind), Name: change.Name}
-		if change.Action != broker.ActionRemove || removed.Kind != broker.KindQueue && removed.Kind != broker.KindPluginTemplate {
+		if change.Action != model.ActionRemove || removed.Kind != broker.KindQueue && removed.Kind != broker.KindPluginTemplate {
 			continue
 		}
 		path := f.listOf(removed, isTopic[removed.Name])

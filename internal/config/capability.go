@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/text/near"
 )
@@ -70,11 +70,11 @@ func checkNamed(kind guest.Capability, name string) error {
 	case start == "":
 		return nil
 	case kind == guest.ToService:
-		return broker.CheckServiceName(start)
+		return model.CheckServiceName(start)
 	case many: // a prefix may end where a complete name may not
-		return broker.CheckQueueName(strings.TrimSuffix(start, "/"))
+		return model.CheckQueueName(strings.TrimSuffix(start, "/"))
 	}
-	return broker.CheckEntityName(name)
+	return model.CheckEntityName(name)
 }
 
 // checkGrant is CheckCapability for the configuration file, where secrets are granted by the key secrets instead.
@@ -93,8 +93,8 @@ func checkSecretName(name string) error {
 			return fmt.Errorf("the secret name %q may contain only letters, digits and _, and must not start with a digit", name)
 		}
 	}
-	if len(name) > broker.MaxTypeName {
-		return fmt.Errorf("the name of a secret has more than %d characters", broker.MaxTypeName)
+	if len(name) > model.MaxTypeName {
+		return fmt.Errorf("the name of a secret has more than %d characters", model.MaxTypeName)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/cronspec"
 )
 
@@ -33,22 +34,22 @@ func (c *checker) refuse(err error, path ...any) {
 
 // queueName, serviceName and otherName reject a missing or illegal name of an entry.
 func (c *checker) queueName(list string, i int, key, value string) {
-	c.name(list, i, key, value, broker.CheckQueueName)
+	c.name(list, i, key, value, model.CheckQueueName)
 }
 
 // entityName rejects what is neither the name of a queue nor the path of a subscription.
 func (c *checker) entityName(list string, i int, key, value string) {
-	c.name(list, i, key, value, broker.CheckEntityName)
+	c.name(list, i, key, value, model.CheckEntityName)
 }
 
 // serviceName checks a name that dialogs are addressed to.
 func (c *checker) serviceName(list string, i int, key, value string) {
-	c.name(list, i, key, value, broker.CheckServiceName)
+	c.name(list, i, key, value, model.CheckServiceName)
 }
 
 // otherName checks the name of anything but a service.
 func (c *checker) otherName(list string, i int, key, value string) {
-	c.name(list, i, key, value, func(name string) error { return broker.CheckTypeName(one(list), name) })
+	c.name(list, i, key, value, func(name string) error { return model.CheckTypeName(one(list), name) })
 }
 
 // name rejects an entry without a name, and one that check rejects.
@@ -101,10 +102,10 @@ func (c *checker) address(v string, path ...any) {
 func (f *File) check() error {
 	c := &checker{f: f}
 	if f.Namespace != "" {
-		c.refuse(broker.CheckNamespace(f.Namespace), "namespace")
+		c.refuse(model.CheckNamespace(f.Namespace), "namespace")
 	}
 	if f.Name != "" {
-		c.refuse(broker.CheckTypeName("file", f.Name), "name")
+		c.refuse(model.CheckTypeName("file", f.Name), "name")
 	}
 	c.atLeast(f.Revision, 1, "revision")
 	if f.Host.RequireSignature && len(f.Host.TrustedKeys) == 0 {
@@ -155,8 +156,8 @@ func (c *checker) contracts() {
 		c.unique("contracts", i, k.Name, seen)
 		usable := false
 		for _, t := range slices.Sorted(maps.Keys(k.Messages)) {
-			c.refuse(broker.CheckTypeName("message type", t), "contracts", i, "messages", t)
-			if broker.SystemType(t) {
+			c.refuse(model.CheckTypeName("message type", t), "contracts", i, "messages", t)
+			if model.SystemType(t) {
 				c.bad(fmt.Sprintf("the message type %q is reserved for the system; remove it from the contract", t), "contracts", i, "messages", t)
 			}
 			c.oneOf(k.Messages[t], []string{string(broker.ByInitiator), string(broker.ByTarget), string(broker.ByAny)},
@@ -202,9 +203,9 @@ func (c *checker) later() {
 		if n.Event == "" {
 			c.bad("event notification: event is missing", "event_notifications", i)
 		}
-		c.oneOf(n.Event, []string{broker.EventQueueDisabled, broker.EventQueueActivation, broker.EventDeadLetters}, "event_notifications", i, "event")
+		c.oneOf(n.Event, []string{model.EventQueueDisabled, model.EventQueueActivation, model.EventDeadLetters}, "event_notifications", i, "event")
 		for _, p := range c.f.Plugins {
-			if n.Event == broker.EventQueueActivation && p.Queue == n.Queue {
+			if n.Event == model.EventQueueActivation && p.Queue == n.Queue {
 				c.refuse(broker.ErrActivation.With("queue %q, plugin %q", n.Queue, p.Name), "event_notifications", i)
 			}
 		}
@@ -214,7 +215,7 @@ func (c *checker) later() {
 		c.otherName("schedules", i, "name", s.Name)
 		c.unique("schedules", i, s.Name, seen)
 		c.scheduleTarget(i, s)
-		c.refuse(broker.CheckPlainType(s.Type), "schedules", i, "type")
+		c.refuse(model.CheckPlainType(s.Type), "schedules", i, "type")
 		c.cron(i, s)
 		c.overlap(i, s)
 	}
@@ -234,8 +235,8 @@ func (c *checker) scheduleTarget(i int, s Schedule) {
 	default:
 		c.queueName("schedules", i, "queue", s.Queue)
 	}
-	if len(s.Body) > broker.MaxScheduleBody {
-		c.bad(fmt.Sprintf("body has %d bytes, and the limit is %d; send a reference to the data", len(s.Body), broker.MaxScheduleBody), "schedules", i, "body")
+	if len(s.Body) > model.MaxScheduleBody {
+		c.bad(fmt.Sprintf("body has %d bytes, and the limit is %d; send a reference to the data", len(s.Body), model.MaxScheduleBody), "schedules", i, "body")
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // Bounds of a queue's lock duration: the documented maximum (EN-4) and Parley's minimum.
@@ -48,11 +49,11 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 		_, err := c.f.FindDatabase(q.ArchiveDatabase)
 		c.refuse(err, to("archive_database")...)
 	}
-	c.refuse(broker.CheckQueueSettings(filled), at...) // whatever else the broker rejects, before anything is applied
+	c.refuse(model.CheckQueueSettings(filled), at...) // whatever else the broker rejects, before anything is applied
 }
 
 func (c *checker) messageSize(s *Size, path ...any) {
-	if s != nil && (*s < 1 || *s > broker.GreatestMessageSize) {
+	if s != nil && (*s < 1 || *s > model.GreatestMessageSize) {
 		c.bad("max_message_size must be 1 byte to 512MiB", path...)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestSampleIsAccepted(t *testing.T) {
@@ -25,11 +26,11 @@ func TestSampleIsAccepted(t *testing.T) {
 	want := []broker.QueueSettings{broker.DefaultQueue("inventory", true), broker.DefaultQueue("hooks", true), broker.DefaultQueue("notify", false), broker.DefaultQueue("reports", false)}
 	want[0].OnDeadLetter = "park" // the default has exceptions, and so no value of its own
 	want[3].Jobs, want[3].OnDeadLetter = broker.DefaultJobs(), "park"
-	want[3].Jobs.History = broker.JobHistory{Database: "shop", Keep: broker.DefaultJobHistoryKeep} // its database has no default
+	want[3].Jobs.History = broker.JobHistory{Database: "shop", Keep: model.DefaultJobHistoryKeep} // its database has no default
 	if diff := cmp.Diff(want, d.Queues[:len(want)]); diff != "" {
 		t.Errorf("the sample's queues are not the defaults (-want +got):\n%s", diff)
 	}
-	if f.Namespace != "shop" || time.Duration(*f.Host.Drain) != host.DefaultDrain || time.Duration(*f.Host.Lease) != broker.DefaultLease {
+	if f.Namespace != "shop" || time.Duration(*f.Host.Drain) != host.DefaultDrain || time.Duration(*f.Host.Lease) != model.DefaultLease {
 		t.Errorf("namespace %q, host %+v are not the sample's", f.Namespace, f.Host)
 	}
 	if got := *f.Plugins[0].Limits.Memory; got != 64<<20 {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/text/near"
 )
 
@@ -48,9 +48,9 @@ func (f *File) Horizon(i int) time.Duration {
 
 func (f *File) shortestHorizon() time.Duration {
 	if lease := time.Duration(orZero(f.Host.Lease)); lease != 0 {
-		return 2 * max(lease, broker.MinLease)
+		return 2 * max(lease, model.MinLease)
 	}
-	return 2 * broker.DefaultLease
+	return 2 * model.DefaultLease
 }
 
 var databaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)

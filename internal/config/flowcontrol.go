@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // RateLimit is the rate_limit of a queue.
@@ -31,7 +32,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 		*r = Rate{}
 		return nil
 	}
-	parsed, err := broker.ParseRate(string(text))
+	parsed, err := model.ParseRate(string(text))
 	if e, ok := errors.AsType[*broker.Error](err); ok {
 		_, cause, _ := strings.Cut(e.Text, "rate ") // the decoder names the key
 		return errors.New(cause)
@@ -65,8 +66,8 @@ func compression(stated string) string {
 // flowControl reports a wrong rate_limit, fairness or compression at its own line.
 func (c *checker) flowControl(filled *broker.QueueSettings, at ...any) {
 	to := func(key string) []any { return append(slices.Clone(at), key) }
-	c.refuse(filled.CheckRateLimit(), to("rate_limit")...)
-	c.refuse(filled.CheckFairness(), to("fairness")...)
-	c.oneOf(filled.Compression, []string{"none", broker.CompressionZstd}, to("compression")...)
-	c.refuse(filled.CheckCompression(), to("compression")...)
+	c.refuse(model.CheckRateLimit(filled), to("rate_limit")...)
+	c.refuse(model.CheckFairness(filled), to("fairness")...)
+	c.oneOf(filled.Compression, []string{"none", model.CompressionZstd}, to("compression")...)
+	c.refuse(model.CheckCompression(filled), to("compression")...)
 }

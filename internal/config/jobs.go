@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Jobs is the jobs of a queue. A field that is nil has its default.
@@ -46,7 +47,7 @@ func (j *Jobs) applyTo(s *broker.QueueSettings) {
 	}
 	s.Jobs.DropInput = j.KeepInput != nil && !bool(*j.KeepInput)
 	if j.History != nil {
-		s.Jobs.History = broker.JobHistory{Database: j.History.Database, Keep: broker.DefaultJobHistoryKeep}
+		s.Jobs.History = broker.JobHistory{Database: j.History.Database, Keep: model.DefaultJobHistoryKeep}
 		setDuration(&s.Jobs.History.Keep, j.History.Keep)
 	}
 }
@@ -61,7 +62,7 @@ func (c *checker) jobs(q *Queue, filled *broker.QueueSettings, at ...any) {
 	if size := q.Jobs.MaxFinishedBytes; size != nil && *size == 0 {
 		c.bad("max_finished_bytes must be at least 1; omit it for the default of 256MiB", append(at, "max_finished_bytes")...)
 	}
-	c.refuse(filled.CheckJobs(), at...)
+	c.refuse(model.CheckJobs(filled), at...)
 	if history := q.Jobs.History; history != nil && history.Database != "" {
 		_, err := c.f.FindDatabase(history.Database)
 		c.refuse(err, append(at, "history", "database")...)

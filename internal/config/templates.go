@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // PluginTemplate is one entry of plugin_templates: the grants, limits and queue settings of the plugins that deploys create under a prefix.
@@ -134,8 +135,8 @@ func templateReachedBy(templates []PluginTemplate, pattern string) string {
 // templates checks the list plugin_templates, and keeps the file's own plugins out of them.
 func (c *checker) templates() {
 	all := c.f.PluginTemplates
-	if len(all) > broker.MaxPluginTemplates {
-		c.bad(fmt.Sprintf("a file can have %d plugin templates, and this has %d; give several plugins one prefix", broker.MaxPluginTemplates, len(all)), templatesKey)
+	if len(all) > model.MaxPluginTemplates {
+		c.bad(fmt.Sprintf("a file can have %d plugin templates, and this has %d; give several plugins one prefix", model.MaxPluginTemplates, len(all)), templatesKey)
 		return
 	}
 	for i := range all {
@@ -156,7 +157,7 @@ func (c *checker) templates() {
 			one.outbound()
 			c.err = one.err
 		}
-		c.refuse(broker.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{all[i].definition()}}), templatesKey, i)
+		c.refuse(model.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{all[i].definition()}}), templatesKey, i)
 	}
 	for i := range all {
 		for j, grant := range all[i].Capabilities {
@@ -179,7 +180,7 @@ func (c *checker) templateKeys(i int) {
 	t := &c.f.PluginTemplates[i]
 	c.name(templatesKey, i, "name", t.Name, func(name string) error {
 		bare := (&PluginTemplate{Plugin: Plugin{Name: name}}).definition()
-		return broker.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{bare}})
+		return model.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{bare}})
 	})
 	c.atLeast(t.MaxPlugins, 1, templatesKey, i, "max_plugins")
 	switch {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 	"parley/internal/text/near"
 )
@@ -22,10 +23,10 @@ func (c *checker) topics() {
 			c.bad(fmt.Sprintf("%q is a queue and a topic; give one of them another name", t.Name), "topics", i, "name")
 		}
 		c.messageSize(t.MaxMessageSize, "topics", i, "max_message_size")
-		c.oneOf(t.FilterDialect, []string{"parley", broker.DialectAzure}, "topics", i, "filter_dialect")
+		c.oneOf(t.FilterDialect, []string{"parley", model.DialectAzure}, "topics", i, "filter_dialect")
 		all := t.settings()
 		c.flowControl(&all[0], "topics", i)
-		c.refuse(broker.CheckQueueSettings(&all[0]), "topics", i)
+		c.refuse(model.CheckQueueSettings(&all[0]), "topics", i)
 		subs := map[string]bool{}
 		for j := range t.Subscriptions {
 			at := []any{"topics", i, "subscriptions", j}
@@ -44,7 +45,7 @@ func (c *checker) subscription(t *Topic, s *Subscription, filled *broker.QueueSe
 		c.bad("subscription: name is missing", at...)
 		return
 	}
-	c.refuse(broker.CheckSubscriptionName(s.Name), to("name")...)
+	c.refuse(model.CheckSubscriptionName(s.Name), to("name")...)
 	if seen[s.Name] {
 		c.bad(fmt.Sprintf("subscription %q is defined twice", s.Name), to("name")...)
 	}
@@ -127,7 +128,7 @@ func (c *checker) ruleFindings(rule string, findings []filter.Finding, at []any)
 func (t *Topic) settings() []broker.QueueSettings {
 	q := broker.DefaultTopic(t.Name)
 	q.Topic.Unrouted, q.Compression = t.Unrouted, compression(t.Compression)
-	if t.FilterDialect == broker.DialectAzure {
+	if t.FilterDialect == model.DialectAzure {
 		q.Topic.FilterDialect = t.FilterDialect
 	}
 	if t.MaxMessageSize != nil {

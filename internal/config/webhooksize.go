@@ -3,7 +3,7 @@ package config
 import (
 	"cmp"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // defaultMaxBody is that of package httpapi, whose tests compare the two.
@@ -14,7 +14,7 @@ func (f *File) deliverySizes() map[string]int {
 	if f.remoteDeliverySizes != nil {
 		return f.remoteDeliverySizes
 	}
-	sizes, size := map[string]int{}, int(cmp.Or(orZero(f.Host.API.MaxBody), defaultMaxBody))+broker.MaxHeaderSize
+	sizes, size := map[string]int{}, int(cmp.Or(orZero(f.Host.API.MaxBody), defaultMaxBody))+model.MaxHeaderSize
 	for _, w := range f.Webhooks {
 		sizes[w.Queue] = size
 	}

@@ -21,6 +21,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/manifest"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/compiled"
@@ -253,7 +254,7 @@ func TestAGoHandlersPanicAndRejectedEffectsAreFailures(t *testing.T) {
 	}
 	_, err := x.Client().Send(t.Context(), "q", api.Outgoing{SessionID: "s"})
 	noError(t, err)
-	if f := x.deadLetter(2, 2).Failures[0]; f.Reason != broker.ReasonEffectsRefused {
+	if f := x.deadLetter(2, 2).Failures[0]; f.Reason != model.ReasonEffectsRefused {
 		t.Errorf("got %+v", f)
 	}
 	x.detail("four failures of four attempts", func(d *api.PluginDetail) bool { return d.Total.Attempts == 4 && d.Total.Failed == 4 })

@@ -9,6 +9,7 @@ import (
 	"parley/admin"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -37,7 +38,7 @@ plugins:
   - {name: own, queue: own, source: m.wasm, capabilities: ['database:shop', 'queue:reached']}
   - {name: reached, queue: reached, source: m.wasm}
   - {name: unrelated, queue: unrelated, source: m.wasm}`, Options{Redis: client.Options{URL: redis.URL()}})
-	committed := func(queue string) int64 { return x.monitor(queue).Settled[broker.Committed] }
+	committed := func(queue string) int64 { return x.monitor(queue).Settled[model.Committed] }
 	goOn := func(queues ...string) {
 		t.Helper()
 		for _, queue := range queues {

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -39,7 +40,7 @@ func TestADatabasesPasswordIsRotatedUnderLoad(t *testing.T) {
 	_, err = x.broker.Send(t.Context(), "q", make([]broker.Outgoing, messages)...)
 	x.must(err)
 	rotate("second-secret")
-	redistest.Eventually(t, "the messages", func() bool { return x.monitor("p").Settled[broker.Committed] == 1+messages })
+	redistest.Eventually(t, "the messages", func() bool { return x.monitor("p").Settled[model.Committed] == 1+messages })
 	for _, url := range []string{pg.URL("app:second-secret", "postgres"), "", pg.URL("app:second-secret", "another")} { // the later ones are ignored
 		x.write("url", url)
 		pgtest.Exec(t, superuser, "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = 'app'")
@@ -49,7 +50,7 @@ func TestADatabasesPasswordIsRotatedUnderLoad(t *testing.T) {
 	if text := fmt.Sprint(wrong); !strings.Contains(text, "password authentication failed") || strings.Contains(text, "TLS") {
 		t.Errorf("with a wrong password: %s", text)
 	}
-	if settled := x.monitor("p").Settled; settled[broker.RolledBack] > 0 {
+	if settled := x.monitor("p").Settled; settled[model.RolledBack] > 0 {
 		t.Errorf("attempts have failed: %v", settled)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/text/near"
 )
@@ -104,7 +105,7 @@ func (s *Server) planQueue(queue, path string) error {
 	}
 	hasService := slices.ContainsFunc(s.opt.Config.Services, func(service config.Service) bool { return service.Queue == queue })
 	s.newQueues = append(s.newQueues, broker.DefaultQueue(queue, hasService))
-	return broker.CheckQueueName(queue)
+	return model.CheckQueueName(queue)
 }
 
 func (s *Server) apply(ctx context.Context) error {
@@ -146,11 +147,11 @@ func (s *Server) applyFile(ctx context.Context, f *config.File, diff *configDiff
 	for _, ch := range changes {
 		r := broker.Ref{Kind: broker.EntityKind(ch.Kind), Name: ch.Name}.String()
 		switch ch.Action {
-		case broker.ActionCreate:
+		case model.ActionCreate:
 			created++
-		case broker.ActionAlter:
+		case model.ActionAlter:
 			s.log.Warn("the config file updated "+r, slog.String("change", ch.Detail))
-		case broker.ActionKeep:
+		case model.ActionKeep:
 			s.log.Warn("the config file did not update "+r, slog.String("reason", ch.Detail))
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/plugin/placement"
 	"parley/internal/runner/native"
 )
@@ -45,19 +45,19 @@ func (s *Server) configuredLease() time.Duration {
 	if d := s.opt.Config.Host.Lease; d != nil && *d != 0 {
 		return time.Duration(*d)
 	}
-	return broker.DefaultLease
+	return model.DefaultLease
 }
 
 // lease returns the lease of the host. A value outside the advised range is only a warning.
 func (s *Server) lease() time.Duration {
 	lease := s.configuredLease()
 	switch {
-	case lease < broker.MinLease:
-		s.log.Warn("host.lease is too short to survive a normal pause; using "+broker.MinLease.String(), "lease", lease.String())
-	case lease > broker.MaxLease:
+	case lease < model.MinLease:
+		s.log.Warn("host.lease is too short to survive a normal pause; using "+model.MinLease.String(), "lease", lease.String())
+	case lease > model.MaxLease:
 		s.log.Warn("host.lease is long: if this host crashes, its messages stay locked until the lease ends", "lease", lease.String())
 	}
-	return max(lease, broker.MinLease)
+	return max(lease, model.MinLease)
 }
 
 func (s *Server) nativeHandlers() ([]host.PluginConfig, error) {

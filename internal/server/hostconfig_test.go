@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 func TestLeaseOutsideTheAdvisedRange(t *testing.T) {
 	for text, want := range map[string]struct {
 		lease time.Duration
 		warns bool
-	}{"0s": {broker.DefaultLease, false}, "999ms": {time.Second, true}, "5m": {5 * time.Minute, false}, "10m": {10 * time.Minute, true}} {
+	}{"0s": {model.DefaultLease, false}, "999ms": {time.Second, true}, "5m": {5 * time.Minute, false}, "10m": {10 * time.Minute, true}} {
 		f, err := config.Parse("t.yaml", []byte("host: {lease: "+text+"}"))
 		if err != nil {
 			t.Fatal(err)

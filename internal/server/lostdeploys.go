@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 )
 
 const (
@@ -54,7 +54,7 @@ func (m *deployMemory) noteChange(plugin string) {
 }
 
 // see compares a plugin's deployment with the last one. A loss ends when somebody has changed what was lost.
-func (m *deployMemory) see(d *broker.Deployment, isDeleted bool) {
+func (m *deployMemory) see(d *model.Deployment, isDeleted bool) {
 	was, now, lost := m.seen[d.Plugin], seenDeploy{revision: d.Revision, digest: d.Digest, started: d.Digest, trial: d.OnTrial()}, m.lost[d.Plugin]
 	if stable, _ := d.Version(d.Digest); stable.Unstarted {
 		now.started = stable.Before
@@ -122,7 +122,7 @@ func (s *Server) readDeploys(ctx context.Context, changed map[string]bool) error
 			return err
 		}
 		for name, seen := range m.seen {
-			isRead := slices.ContainsFunc(ofFiles, func(d broker.Deployment) bool { return d.Plugin == name })
+			isRead := slices.ContainsFunc(ofFiles, func(d model.Deployment) bool { return d.Plugin == name })
 			changed[name] = changed[name] || !isRead && (seen.digest != "" || !created.Has(name))
 		}
 		for _, name := range names {

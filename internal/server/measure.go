@@ -8,23 +8,23 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/internal/config/hostsettings"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 )
 
 // searchTime bounds the search for unanswered requests and stalled work in one measure.
 const searchTime = 250 * time.Millisecond
 
 // measure adds to the broker's measures what only a comparison of several records shows.
-func (s *Server) measure(ctx context.Context) (broker.Measures, error) {
+func (s *Server) measure(ctx context.Context) (model.Measures, error) {
 	m, err := s.broker.Measure(ctx)
 	if err != nil && len(m.Queues) == 0 {
 		return m, err
 	}
-	var withdrawn map[string][]broker.HeldVersion
+	var withdrawn map[string][]model.HeldVersion
 	var jobsErr error
-	if slices.ContainsFunc(m.Queues, func(q broker.QueueMeasures) bool { return q.Jobs.On() }) {
+	if slices.ContainsFunc(m.Queues, func(q model.QueueMeasures) bool { return q.Jobs.On() }) {
 		withdrawn, jobsErr = stranded.Jobs(ctx, s.broker)
 	}
 	stored, settingsErr := s.broker.HostSettings(ctx)
@@ -42,7 +42,7 @@ func (s *Server) measure(ctx context.Context) (broker.Measures, error) {
 }
 
 // addIdleConsumer counts a host that would load a plugin as a reader of its queue, so that no alert says that nobody receives from it.
-func (s *Server) addIdleConsumer(q *broker.QueueMeasures, hosts []hostsettings.Report) {
+func (s *Server) addIdleConsumer(q *model.QueueMeasures, hosts []hostsettings.Report) {
 	needsOne := len(q.Monitors) == 0 && (q.Counts.Ready > 0 || !q.ExpiredAt.IsZero())
 	if !needsOne || !s.broker.TemplatePlugins().Has(q.Name) {
 		return
@@ -51,14 +51,14 @@ func (s *Server) addIdleConsumer(q *broker.QueueMeasures, hosts []hostsettings.R
 	if len(templates) == 0 {
 		return
 	}
-	q.Monitors = []broker.MonitorReport{{Queue: q.Name, Plugin: q.Name, MaxReaders: templates[0].MaxReaders}}
+	q.Monitors = []model.MonitorReport{{Queue: q.Name, Plugin: q.Name, MaxReaders: templates[0].MaxReaders}}
 	if q.Counts.Ready > 0 && q.Status.CanReceive() {
 		q.Readers = max(q.Readers, 1)
 	}
 }
 
 // searchQueues leaves nil what it could not find out. Its order is random, so that the same queues are not left out each time.
-func (s *Server) searchQueues(ctx context.Context, queues []broker.QueueMeasures, deadline time.Time) error {
+func (s *Server) searchQueues(ctx context.Context, queues []model.QueueMeasures, deadline time.Time) error {
 	var requestsErr, stallErr, rareErr error
 	for _, i := range rand.Perm(len(queues)) {
 		q := &queues[i]
@@ -85,7 +85,7 @@ func (s *Server) searchQueues(ctx context.Context, queues []broker.QueueMeasures
 	return errors.Join(requestsErr, stallErr, rareErr)
 }
 
-func (s *Server) searchRareWork(ctx context.Context, q *broker.QueueMeasures) error {
+func (s *Server) searchRareWork(ctx context.Context, q *model.QueueMeasures) error {
 	blocked, blockedErr := stranded.FindBlockedSchedule(ctx, s.broker, &q.QueueInfo)
 	failed, failedErr := stranded.FindLoneFailure(ctx, s.broker, &q.QueueInfo)
 	if err := errors.Join(blockedErr, failedErr); err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestASearchWithoutTimeClaimsNothing(t *testing.T) {
@@ -13,7 +14,7 @@ func TestASearchWithoutTimeClaimsNothing(t *testing.T) {
 	x, now := newPushRig(t, "queues: [{name: q}]", func(string, http.Header) int { return http.StatusOK }), time.Now()
 	busy := broker.QueueInfo{QueueSettings: broker.QueueSettings{Name: "q"}, At: now, Oldest: now.Add(-time.Hour), Open: 1, Counts: broker.Counts{Locked: 1}}
 	for _, hasTime := range []bool{false, true} {
-		queues, deadline := []broker.QueueMeasures{{QueueInfo: busy}}, time.Time{}
+		queues, deadline := []model.QueueMeasures{{QueueInfo: busy}}, time.Time{}
 		if hasTime {
 			deadline = now.Add(time.Hour)
 		}

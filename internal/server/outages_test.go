@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -104,7 +105,7 @@ func (x *pushRig) queue() broker.QueueInfo {
 	return info
 }
 
-func (x *pushRig) postponed() int64 { return x.Host().Monitors()[0].Settled[broker.Postponed] }
+func (x *pushRig) postponed() int64 { return x.Host().Monitors()[0].Settled[model.Postponed] }
 
 func (x *pushRig) deadLetters(n int) []broker.Message {
 	x.t.Helper()
@@ -193,25 +194,25 @@ func TestClosingABreakerEndsItsBackoffs(t *testing.T) {
 
 // ageBackoffs postpones the first n units so often that their next backoff takes minutes.
 func (x *pushRig) ageBackoffs(n int) {
-	r, err := x.Client().Broker().OpenReader(x.t.Context(), "q", broker.ReaderOptions{Slots: 1})
+	r, err := x.Client().Broker().OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 1})
 	if err != nil {
 		x.t.Fatal(err)
 	}
 	defer func() { _ = r.Close(x.t.Context()) }()
-	var aged []*broker.Unit
+	var aged []*model.Unit
 	redistest.Eventually(x.t, "ten postponements of each unit", func() bool {
 		x.queue() // promotes what is due
-		reply, err := r.Turn(x.t.Context(), broker.TurnRequest{Free: make([]int, n), Empty: 1, Top: 1})
-		var settle []broker.Settlement
+		reply, err := r.Turn(x.t.Context(), model.TurnRequest{Free: make([]int, n), Empty: 1, Top: 1})
+		var settle []model.Settlement
 		for _, u := range reply.Units {
-			if u.Messages[0].Postponements() == 10 {
+			if model.Postponements(&u.Messages[0]) == 10 {
 				aged = append(aged, u)
 			} else {
-				settle = append(settle, broker.Settlement{Unit: u, Verdict: broker.VerdictPostpone, Pause: 1})
+				settle = append(settle, model.Settlement{Unit: u, Verdict: model.VerdictPostpone, Pause: 1})
 			}
 		}
 		if err == nil {
-			_, err = r.Turn(x.t.Context(), broker.TurnRequest{Settle: settle})
+			_, err = r.Turn(x.t.Context(), model.TurnRequest{Settle: settle})
 		}
 		return err == nil && len(aged) == n
 	})
@@ -224,7 +225,7 @@ func TestUnansweredCallsAreBounded(t *testing.T) {
 	x.send(1, x.messageOf("slow"))
 	x.send(1, x.messageOf("down"))
 	dead := x.deadLetters(1)[0]
-	if string(dead.Body) != "slow" || dead.Dead.Reason != broker.ReasonRemoteUnavailable || !strings.Contains(dead.Dead.Description, "max_unanswered") || x.called("slow") != 2 {
+	if string(dead.Body) != "slow" || dead.Dead.Reason != model.ReasonRemoteUnavailable || !strings.Contains(dead.Dead.Description, "max_unanswered") || x.called("slow") != 2 {
 		t.Errorf("after %d calls: %s, %+v", x.called("slow"), dead.Body, dead.Dead)
 	}
 	if n := x.logged("raise=limits.http_time"); n != 1 {

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/compiled"
 )
@@ -243,9 +244,9 @@ func BenchmarkADeployBesideOtherPlugins(b *testing.B) {
 			x := newScaleRig(b)
 			x.startFleet(jobsTemplate(""), 1, false, 1, tinyModule)
 			for host := range 3 {
-				report := broker.HostReport{Name: fmt.Sprint("other-", host)}
+				report := model.HostReport{Name: fmt.Sprint("other-", host)}
 				for n := range others {
-					report.Monitors = append(report.Monitors, broker.MonitorReport{Queue: nthPlugin(n + 1), Plugin: nthPlugin(n + 1)})
+					report.Monitors = append(report.Monitors, model.MonitorReport{Queue: nthPlugin(n + 1), Plugin: nthPlugin(n + 1)})
 				}
 				x.must(x.admin.Client().Broker().PublishHost(b.Context(), report, time.Minute))
 			}

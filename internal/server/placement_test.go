@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // newFleetRig returns once each host knows the others.
@@ -110,7 +111,7 @@ func TestADeployAndAScrapeReadNoOtherPluginsReports(t *testing.T) {
 	ctx, rdb := t.Context(), x.redis.Client(t)
 	x.send("unread", broker.Outgoing{})
 	// A report that cannot be decoded shows who reads it.
-	x.must(x.broker.PublishHost(ctx, broker.HostReport{Name: "other", Monitors: []broker.MonitorReport{{Queue: "t-other", Plugin: "t-other"}}}, time.Hour))
+	x.must(x.broker.PublishHost(ctx, model.HostReport{Name: "other", Monitors: []model.MonitorReport{{Queue: "t-other", Plugin: "t-other"}}}, time.Hour))
 	x.must(rdb.HSet(ctx, "{default}:host:other", "t-other", "{").Err())
 	for _, plugin := range []string{"t-a", "t-a", "p"} {
 		x.deploy(plugin, module(time.Now().String()))

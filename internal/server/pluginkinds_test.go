@@ -21,6 +21,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -69,7 +70,7 @@ func (x *kindRig) request(code string, req api.DeployRequest) api.Rollout {
 
 func (x *kindRig) awaitCommit() {
 	x.t.Helper()
-	redistest.Eventually(x.t, "a commit", func() bool { return x.monitor("t-a").Settled[broker.Committed] > 0 })
+	redistest.Eventually(x.t, "a commit", func() bool { return x.monitor("t-a").Settled[model.Committed] > 0 })
 }
 
 func (x *kindRig) tryAndPromote(req api.DeployRequest, hasCounted func(api.Trial) bool) {
@@ -157,7 +158,7 @@ var pluginFeatures = []pluginFeature{{
 		was, err := store.Deployment(x.t.Context(), "t-a")
 		x.must(err)
 		to := was
-		to.History = append(slices.Clone(was.History), broker.DeployedVersion{Digest: digest})
+		to.History = append(slices.Clone(was.History), model.DeployedVersion{Digest: digest})
 		_, err = store.ChangeDeployment(x.t.Context(), was, to)
 		x.must(err)
 		_, err = x.tester().TryPlugin(x.t.Context(), api.TryRequest{Plugin: "t-a", Version: digest})

@@ -10,6 +10,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/postgres"
@@ -96,7 +97,7 @@ func (r *resources) newClient(p *config.Plugin) *outbound.Client {
 	return outbound.NewClient(outbound.Options{
 		Network: r.network, Unavailable: p.UnavailableStatuses, NoBreaker: p.OnUnavailable == "fail",
 		OnCircuit: func(destination string, open bool, reason string) {
-			r.circuitChanged(broker.CircuitChange{
+			r.circuitChanged(model.CircuitChange{
 				Plugin: p.Name, Queue: broker.ParsePath(p.Queue).Entity, Destination: r.opt.Redactor.Redact(destination), Open: open, Reason: reason,
 			})
 		},

@@ -8,7 +8,7 @@ import (
 	"net"
 	"syscall"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/health"
 	"parley/internal/system/buildinfo"
 )
@@ -62,7 +62,7 @@ func (s *Server) checkTokens(ctx context.Context) error {
 	if s.api == nil {
 		return nil
 	}
-	if _, err := s.broker.AccessTokens(ctx, broker.AccessTokenSet{}); err != nil {
+	if _, err := s.broker.AccessTokens(ctx, model.AccessTokenSet{}); err != nil {
 		return health.ErrNoTokens
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -34,7 +35,7 @@ func (x *clockedRig) advance(d time.Duration) {
 }
 
 // wantIncident checks the incident of the queue q in a section of the runbook, and that the metric agrees. An empty pattern wants none.
-func (x *clockedRig) wantIncident(section, pattern string, metric func(*broker.QueueMeasures) *bool) {
+func (x *clockedRig) wantIncident(section, pattern string, metric func(*model.QueueMeasures) *bool) {
 	x.t.Helper()
 	q, err := x.admin.Queue(x.t.Context(), "q")
 	x.must(err)
@@ -86,7 +87,7 @@ func TestAScheduleThatSkipsRunAfterRunNamesTheOneThatBlocks(t *testing.T) {
 						return err == nil && s.Next.Sub(now) > time.Hour
 					})
 				}
-				x.wantIncident("A schedule skips its runs", pattern, func(q *broker.QueueMeasures) *bool { return q.HasBlockedSchedule })
+				x.wantIncident("A schedule skips its runs", pattern, func(q *model.QueueMeasures) *bool { return q.HasBlockedSchedule })
 			}
 			passDays(3, "")
 			if c.remedy == "" {
@@ -94,9 +95,9 @@ func TestAScheduleThatSkipsRunAfterRunNamesTheOneThatBlocks(t *testing.T) {
 				return
 			}
 			passDays(1, `Schedule sync skips its runs. It has skipped 3 in a row, because its run sync@\d+ on q is unfinished.*`+c.remedy)
-			got, err := x.broker.Receive(ctx, "q", broker.ReceiveOptions{Max: 1})
+			got, err := x.broker.Receive(ctx, "q", model.ReceiveOptions{Max: 1})
 			x.must(err)
-			_, err = x.broker.Settle(ctx, "q", got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit})
+			_, err = x.broker.Settle(ctx, "q", got[0].Token, model.Settlement{Verdict: model.VerdictCommit})
 			x.must(err)
 			passDays(0, "")
 			passDays(3, "") // the next run begins another series
@@ -120,7 +121,7 @@ func TestAWorkflowThatFailsOnceADayIsAnIncident(t *testing.T) {
 			return err == nil && job.Status.Done()
 		})
 		x.advance(then)
-		x.wantIncident("Jobs or workflow steps fail", pattern, func(q *broker.QueueMeasures) *bool { return q.HasLoneFailure })
+		x.wantIncident("Jobs or workflow steps fail", pattern, func(q *model.QueueMeasures) *bool { return q.HasLoneFailure })
 	}
 	run("monday", `"home"`, 23*time.Hour, "")
 	run("tuesday", `"nowhere"`, 23*time.Hour, "The latest workflow of q has failed. Job tuesday failed .* ago.*parley job rerun q tuesday")

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"parley/broker"
 	"parley/internal/diagnose/activity"
+	"parley/internal/model"
 	"parley/tracing"
 )
 
@@ -33,7 +33,7 @@ type workerTelemetry struct {
 }
 
 // Received implements client.Telemetry.
-func (t workerTelemetry) Received(ctx context.Context, path string, d broker.Delivery) (context.Context, string) {
+func (t workerTelemetry) Received(ctx context.Context, path string, d model.Delivery) (context.Context, string) {
 	t.recorder.Received(path, d)
 	return t.Telemetry.Received(ctx, path, d)
 }

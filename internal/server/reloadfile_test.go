@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
 	"parley/internal/runner/native"
@@ -39,7 +40,7 @@ func TestReloadAddsChangesAndRemovesPlugins(t *testing.T) {
 	if p := x.reports()[0]; p.MaxReaders != 9 || p.MemoryLimit != 3<<20 || !strings.Contains(p.Capabilities, "queue_peek") {
 		t.Errorf("got %+v", p)
 	}
-	if n := x.monitor("p").Settled[broker.Committed]; n != 2 || x.logged(`added=new changed=p removed=""`) != 1 {
+	if n := x.monitor("p").Settled[model.Committed]; n != 2 || x.logged(`added=new changed=p removed=""`) != 1 {
 		t.Errorf("p has committed %d messages", n)
 	}
 
@@ -166,20 +167,20 @@ func TestReloadChangesWebhooks(t *testing.T) {
 func TestReloadKeepsDeploymentsAndCanaries(t *testing.T) {
 	t.Parallel()
 	x := newReloadRig(t).start(onePlugin, Options{})
-	change := func(version string, to func(broker.Deployment, broker.DeployedVersion) broker.Deployment) string {
+	change := func(version string, to func(model.Deployment, model.DeployedVersion) model.Deployment) string {
 		digest, err := x.broker.StoreModule(t.Context(), []byte(module(version)))
 		x.must(err)
 		redistest.Eventually(t, "the deployment", func() bool { // the host registers its source meanwhile
 			d, err := x.broker.Deployment(t.Context(), "p")
 			x.must(err)
-			_, err = x.broker.ChangeDeployment(t.Context(), d, to(d, broker.DeployedVersion{Digest: digest}))
+			_, err = x.broker.ChangeDeployment(t.Context(), d, to(d, model.DeployedVersion{Digest: digest}))
 			return err == nil
 		})
 		return digest
 	}
-	deployed := change("deployed", broker.Deployment.Deploy)
+	deployed := change("deployed", model.Deployment.Deploy)
 	redistest.Eventually(t, "the switch", func() bool { return x.monitor("p").Digest == deployed })
-	canary := change("canary", func(d broker.Deployment, v broker.DeployedVersion) broker.Deployment { return d.Try(v, 0.5) })
+	canary := change("canary", func(d model.Deployment, v model.DeployedVersion) model.Deployment { return d.Try(v, 0.5) })
 	redistest.Eventually(t, "the canary", func() bool { return x.reports()[0].OnTrial == canary })
 
 	relimited := strings.Replace(onePlugin, "m.wasm", "m.wasm, limits: {memory: 3MiB}", 1)
@@ -195,7 +196,7 @@ func TestReloadKeepsDeploymentsAndCanaries(t *testing.T) {
 		d, err := x.broker.Deployment(t.Context(), "p")
 		return err == nil && d.Digest == source && x.monitor("p").Digest == source
 	})
-	later := change("later", broker.Deployment.Deploy)
+	later := change("later", model.Deployment.Deploy)
 	redistest.Eventually(t, "the reloaded plugin to follow deployments", func() bool { return x.monitor("p").Digest == later })
 }
 
@@ -222,7 +223,7 @@ func TestReloadLetsRunningAttemptsFinish(t *testing.T) {
 	x.must(x.reloadWith(file("/new")))
 	redistest.Eventually(t, "the new plugin to wait for the only worker", func() bool { return x.monitor("p").LimitReached > 0 })
 	close(finish)
-	redistest.Eventually(t, "the commits", func() bool { return x.monitor("p").Settled[broker.Committed] == 3 })
+	redistest.Eventually(t, "the commits", func() bool { return x.monitor("p").Settled[model.Committed] == 3 })
 	if calls.Load() != 3 {
 		t.Errorf("3 messages took %d calls", calls.Load())
 	}
@@ -297,8 +298,8 @@ func TestAReloadNeitherChecksNorStartsAReplacedSource(t *testing.T) {
 	x.start(granting("state, clock"), Options{})
 	second, err := x.broker.StoreModule(t.Context(), needing("clock"))
 	x.must(err)
-	never := broker.Deployment{Plugin: "p"}
-	_, err = x.broker.ChangeDeployment(t.Context(), never, never.Deploy(broker.DeployedVersion{Digest: second}))
+	never := model.Deployment{Plugin: "p"}
+	_, err = x.broker.ChangeDeployment(t.Context(), never, never.Deploy(model.DeployedVersion{Digest: second}))
 	x.must(err)
 	redistest.Eventually(t, "the switch", func() bool { return x.monitor("p").Digest == second })
 

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -81,8 +82,8 @@ func TestTwentyReloadsUnderLoad(t *testing.T) {
 	var secrets []weak.Pointer[guest.Secrets]
 	steady := x.resources.current.plugins["steady"]
 	for n := 1; n <= 20; n++ {
-		before := x.monitor("changed").Settled[broker.Committed]
-		redistest.Eventually(t, "commits between reloads", func() bool { return x.monitor("changed").Settled[broker.Committed] > before+30 })
+		before := x.monitor("changed").Settled[model.Committed]
+		redistest.Eventually(t, "commits between reloads", func() bool { return x.monitor("changed").Settled[model.Committed] > before+30 })
 		x.must(x.reloadWith(file(n)))
 		for _, own := range x.resources.current.plugins {
 			if own != steady {
@@ -97,11 +98,11 @@ func TestTwentyReloadsUnderLoad(t *testing.T) {
 	}
 
 	redistest.Eventually(t, "all messages", func() bool {
-		return arrivals.Load() == 3*sent.Load() && x.monitor("pushed").Settled[broker.Committed] == sent.Load()
+		return arrivals.Load() == 3*sent.Load() && x.monitor("pushed").Settled[model.Committed] == sent.Load()
 	})
 	for _, queue := range queues { // one counted failure would have made a dead letter
 		info, err := x.broker.Queue(t.Context(), queue)
-		if m := x.monitor(queue); err != nil || info.Counts.Total != 0 || m.Errors+m.LeaseLosses+m.Settled[broker.DeadLettered]+m.Settled[broker.RolledBack] != 0 {
+		if m := x.monitor(queue); err != nil || info.Counts.Total != 0 || m.Errors+m.LeaseLosses+m.Settled[model.DeadLettered]+m.Settled[model.RolledBack] != 0 {
 			t.Errorf("%s: %+v, %+v, %v", queue, info.Counts, m, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"parley/client"
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 )
@@ -105,7 +106,7 @@ func (x *reloadRig) listed() string {
 	return strings.Join(all, " ")
 }
 
-func (x *reloadRig) reports() (all []broker.MonitorReport) {
+func (x *reloadRig) reports() (all []model.MonitorReport) {
 	x.t.Helper()
 	hosts, err := x.broker.ListHosts(x.t.Context())
 	x.must(err)
@@ -127,10 +128,10 @@ func (x *reloadRig) monitor(plugin string) (found host.MonitorInfo) {
 // handles sends a message to queue, and waits until plugin has committed it.
 func (x *reloadRig) handles(plugin, queue string) {
 	x.t.Helper()
-	before := x.monitor(plugin).Settled[broker.Committed]
+	before := x.monitor(plugin).Settled[model.Committed]
 	_, err := x.broker.Send(x.t.Context(), queue, broker.Outgoing{})
 	x.must(err)
-	redistest.Eventually(x.t, plugin+" to commit", func() bool { return x.monitor(plugin).Settled[broker.Committed] > before })
+	redistest.Eventually(x.t, plugin+" to commit", func() bool { return x.monitor(plugin).Settled[model.Committed] > before })
 }
 
 func (x *reloadRig) isDefined(queue string) bool {

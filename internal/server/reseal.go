@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/plugin/templates"
 	"parley/internal/text/english"
 )
@@ -85,7 +86,7 @@ func (s *Server) keyStatuses(ctx context.Context, set templates.Set) (map[*templ
 }
 
 // rotate encrypts with secret_key what previous_secret_key has encrypted, once that is the key of every host.
-func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []hostsettings.Template, deployments []broker.Deployment) keyStatus {
+func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []hostsettings.Template, deployments []model.Deployment) keyStatus {
 	current, previous := t.Keys[:1].Public(), t.Keys[1:].Public()
 	if slices.ContainsFunc(previous, func(key []byte) bool { return isAmong(current, key) }) {
 		return keyStatus{slog.LevelWarn, "secret_key and previous_secret_key are the same key, so nothing is rotated", "keep that key, and check where each is read from"}
@@ -105,7 +106,7 @@ func (s *Server) rotate(ctx context.Context, t *templates.Template, hosts []host
 }
 
 // reseal encrypts with the canonical spelling of secret_key what any other key of the template has encrypted. It reports only a failure.
-func (s *Server) reseal(ctx context.Context, t *templates.Template, deployments []broker.Deployment) keyStatus {
+func (s *Server) reseal(ctx context.Context, t *templates.Template, deployments []model.Deployment) keyStatus {
 	keys := t.Keys.Public()
 	pattern := broker.PluginTemplate{Name: t.Entry().Name}
 	var failed error
@@ -128,7 +129,7 @@ func isAmong(keys [][]byte, key []byte) bool {
 }
 
 // resealPlugin keeps the stamp, since no value changes. A secret of an unknown key stays as it is.
-func (s *Server) resealPlugin(ctx context.Context, t *templates.Template, previous [][]byte, key []byte, was broker.Deployment) error {
+func (s *Server) resealPlugin(ctx context.Context, t *templates.Template, previous [][]byte, key []byte, was model.Deployment) error {
 	to, changed := was, false
 	to.Own = new(*was.Own)
 	to.Own.Secrets = maps.Clone(was.Own.Secrets)

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/templates"
 	"parley/internal/testkit/redistest"
 )
@@ -65,7 +65,7 @@ func TestASecretOfAnotherSpellingIsSealedAgain(t *testing.T) {
 	x := newTemplateRig(t, withKeys("secret_key: 'env:FIRST_LINE'"))
 	x.setSecret("t-a", "hunter2")
 	keys := (*x.templates.Load())[0].Keys
-	deployment := func() broker.Deployment {
+	deployment := func() model.Deployment {
 		d, err := x.broker.Deployment(t.Context(), "t-a")
 		x.must(err)
 		return d

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/runner/outbound"
 )
@@ -24,7 +25,7 @@ type resources struct {
 	log      *slog.Logger
 	network  *outbound.Network
 	budget   *guest.Budget
-	circuits chan broker.CircuitChange
+	circuits chan model.CircuitChange
 	broker   atomic.Pointer[redisbroker.Broker] // nil until connected, which is after modules are loaded
 
 	onDemand sync.Map // has the *pluginResources of each loaded plugin of a template
@@ -34,7 +35,7 @@ type resources struct {
 }
 
 func newResources(opt *Options, log *slog.Logger) (r *resources, err error) {
-	r = &resources{opt: opt, log: log, circuits: make(chan broker.CircuitChange, pendingCircuits), current: &resourceSet{}}
+	r = &resources{opt: opt, log: log, circuits: make(chan model.CircuitChange, pendingCircuits), current: &resourceSet{}}
 	opt.Redactor.AddURL(opt.Config.Host.Outbound.Proxy)
 	r.budget = newBudget(opt.Config.Host.MemoryBudget, os.DirFS("/"), log)
 	r.network, err = deploy.Network(opt.Config, r.serverAddresses)
@@ -52,7 +53,7 @@ func (r *resources) closeBreakers() {
 	}
 }
 
-func (r *resources) circuitChanged(c broker.CircuitChange) {
+func (r *resources) circuitChanged(c model.CircuitChange) {
 	if c.Open {
 		r.log.Warn("circuit breaker opened; messages for this destination are postponed",
 			slog.String("plugin", c.Plugin), slog.String("destination", c.Destination), slog.String("reason", c.Reason))
@@ -87,7 +88,7 @@ func (r *resources) serverAddresses() []netip.AddrPort {
 	return nil
 }
 
-// Peek implements broker.Peeker.
+// Peek implements model.Peeker.
 func (r *resources) Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	if b := r.broker.Load(); b != nil {
 		return b.Peek(ctx, path, from, limit)
@@ -95,8 +96,8 @@ func (r *resources) Peek(ctx context.Context, path string, from int64, limit int
 	return nil, broker.ErrUnreachable.With("peek %s: not connected yet", path)
 }
 
-// Retained implements broker.Retainer.
-func (r *resources) Retained(ctx context.Context, handle string) ([]broker.RetainedMessage, error) {
+// Retained implements model.Retainer.
+func (r *resources) Retained(ctx context.Context, handle string) ([]model.RetainedMessage, error) {
 	if b := r.broker.Load(); b != nil {
 		return b.Retained(ctx, handle)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // A namespace with many versions is checked less often.
@@ -37,7 +38,7 @@ func (s *Server) restoreModules(ctx context.Context) {
 	}
 }
 
-func (s *Server) restoreLost(ctx context.Context, references []broker.ModuleReference) (err error) {
+func (s *Server) restoreLost(ctx context.Context, references []model.ModuleReference) (err error) {
 	for _, r := range references {
 		if !r.IsLost {
 			continue

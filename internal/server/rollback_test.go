@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/testkit/redistest"
 )
@@ -26,7 +26,7 @@ func (x *reloadRig) wantSettings(revision int) {
 	redistest.Eventually(x.t, fmt.Sprint("the settings of revision ", revision), func() bool { return x.queue().MaxDelivery == revision })
 }
 
-func (x *reloadRig) awaitDeployment(source, running int) (d broker.Deployment) {
+func (x *reloadRig) awaitDeployment(source, running int) (d model.Deployment) {
 	x.t.Helper()
 	redistest.Eventually(x.t, fmt.Sprint("the source ", source, " and the module ", running), func() bool {
 		d, _ = x.broker.Deployment(x.t.Context(), "p")
@@ -35,10 +35,10 @@ func (x *reloadRig) awaitDeployment(source, running int) (d broker.Deployment) {
 	return d
 }
 
-func (x *reloadRig) deployModule(was broker.Deployment, revision int) {
+func (x *reloadRig) deployModule(was model.Deployment, revision int) {
 	digest, err := x.broker.StoreModule(x.t.Context(), []byte(module(fmt.Sprint(revision))))
 	x.must(err)
-	_, err = x.broker.ChangeDeployment(x.t.Context(), was, was.Deploy(broker.DeployedVersion{Digest: digest}))
+	_, err = x.broker.ChangeDeployment(x.t.Context(), was, was.Deploy(model.DeployedVersion{Digest: digest}))
 	x.must(err)
 }
 
@@ -46,7 +46,7 @@ func TestAReloadRollsBackAndARestartDoesNot(t *testing.T) {
 	t.Parallel()
 	const good, bad, byHand = 1, 2, 9
 	x := newReloadRig(t).release("shop", good).start("", Options{})
-	x.deployModule(broker.Deployment{Plugin: "p"}, byHand)
+	x.deployModule(model.Deployment{Plugin: "p"}, byHand)
 	x.awaitDeployment(good, byHand)
 
 	var stale *reloadRig
@@ -81,7 +81,7 @@ func TestRestoreSourcesDeploysOnlyEarlierOnes(t *testing.T) {
 	t.Parallel()
 	const good, bad, unseen, byHand = 1, 2, 3, 9
 	x := newReloadRig(t).release("shop", good).start("", Options{})
-	x.deployModule(broker.Deployment{Plugin: "p"}, byHand)
+	x.deployModule(model.Deployment{Plugin: "p"}, byHand)
 	x.awaitDeployment(good, byHand)
 	x.must(x.release("shop", bad).Reload(t.Context()))
 	x.awaitDeployment(bad, bad)

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/runner/native"
 	"parley/internal/system/buildinfo"
@@ -31,7 +31,7 @@ func (s *Server) logStart() {
 		attrs = append(attrs, slog.String("api", s.api.URL()))
 	}
 	attrs = append(attrs, slog.Any("queues", newNameList(s.opt.Config.QueueNames())), slog.Any("plugins", s.served()),
-		slog.String("lease", max(s.configuredLease(), broker.MinLease).String()), slog.String("drain", s.drain().String()))
+		slog.String("lease", max(s.configuredLease(), model.MinLease).String()), slog.String("drain", s.drain().String()))
 	var patterns []string
 	for _, t := range *s.templates.Load() {
 		patterns = append(patterns, t.Entry().Name)

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
@@ -37,7 +38,7 @@ plugin_templates: [{name: "t-*", queue: {max_delivery_count: 1}, capabilities: [
 		t.Errorf("got %d dead letters of %d, or a message arrived", len(dead), len(denied))
 	}
 
-	long := strings.Repeat("x", broker.MaxIDChars)
+	long := strings.Repeat("x", model.MaxIDChars)
 	for _, plugin := range []string{"t-a", "t-b", "t-a"} {
 		x.run(plugin, "send once same")
 		x.run(plugin, "send once "+long)
@@ -45,7 +46,7 @@ plugin_templates: [{name: "t-*", queue: {max_delivery_count: 1}, capabilities: [
 	}
 	var got []string
 	for _, m := range x.list("once") {
-		got = append(got, fmt.Sprint(m.Properties[broker.PropertyPlugin], " ", m.MessageID[:8], " ", m.SessionID == m.MessageID, " ", len(m.MessageID)))
+		got = append(got, fmt.Sprint(m.Properties[model.PropertyPlugin], " ", m.MessageID[:8], " ", m.SessionID == m.MessageID, " ", len(m.MessageID)))
 	}
 	if want := "[t-a t-a:same true 8 t-a t-a:24da true 36 t-b t-b:same true 8 t-b t-b:24da true 36]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
@@ -145,7 +146,7 @@ func TestATemplatesPluginRunsInItsDatabase(t *testing.T) {
 	x.deploy("t-a", tenantModule(t))
 	x.run("t-a", "send results id")
 	redistest.Eventually(t, "the result", func() bool { return len(x.list("results")) == 1 })
-	if m := x.list("results")[0]; m.MessageID != "t-a:id" || m.Properties[broker.PropertyPlugin] != "t-a" {
+	if m := x.list("results")[0]; m.MessageID != "t-a:id" || m.Properties[model.PropertyPlugin] != "t-a" {
 		t.Errorf("a receipt's message is %q with %v", m.MessageID, m.Properties)
 	}
 	if handled := pgtest.Exec(t, db.OwnerURL, "SELECT count(*) FROM parley.inbox"); handled != "1" || !x.hasLogged("each other's rows") {

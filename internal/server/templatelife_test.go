@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -108,7 +109,7 @@ func TestARejectedDeploySaysThatItWithdrewAnEarlierOne(t *testing.T) {
 	x.must(err)
 	digest, err := x.broker.StoreModule(t.Context(), []byte(brokenModule))
 	x.must(err)
-	_, err = x.broker.ChangeDeployment(t.Context(), was, was.Deploy(broker.DeployedVersion{Digest: digest, Bytes: len(brokenModule), Unstarted: true}))
+	_, err = x.broker.ChangeDeployment(t.Context(), was, was.Deploy(model.DeployedVersion{Digest: digest, Bytes: len(brokenModule), Unstarted: true}))
 	x.must(err)
 	if result, err := x.tryDeploy("t-a", brokenModule); err != nil || !strings.HasSuffix(result.Incomplete, "was withdrawn") || x.history("t-a") != "runs" {
 		t.Errorf("got %q, %v, and the history %s", result.Incomplete, err, x.history("t-a"))
@@ -228,7 +229,7 @@ plugin_templates: [{name: "t-*", max_queue_readers: 1, queue: {max_delivery_coun
 	for i := range waiting {
 		x.send("router", broker.Outgoing{Body: fmt.Append(nil, "start t-a old-customer-", i)})
 	}
-	redistest.Eventually(t, "the sends to wait", func() bool { return x.monitor("router").Settled[broker.Committed] == waiting })
+	redistest.Eventually(t, "the sends to wait", func() bool { return x.monitor("router").Settled[model.Committed] == waiting })
 
 	var deletion sync.WaitGroup
 	deletion.Go(func() { x.must(x.admin.DeletePlugin(t.Context(), "t-a")) })
@@ -258,8 +259,8 @@ func TestVersionsThatFinishedWorkflowsHeldGiveWay(t *testing.T) {
 	t.Parallel()
 	x := newTemplateRig(t, fmt.Sprintf(`plugin_templates: [{name: "t-*", queue: {jobs: {}}, module_bytes: %d}]`, 2*len(module("0"))))
 	hold := func(i int) { // as the first attempt of a workflow does
-		version := broker.DeployedVersion{Digest: sha256Of(module(fmt.Sprint(i))), Bytes: len(module("0"))}
-		x.must(x.broker.HoldVersion(t.Context(), broker.HeldVersion{DeployedVersion: version, Plugin: "t-a", Queue: "t-a"}))
+		version := model.DeployedVersion{Digest: sha256Of(module(fmt.Sprint(i))), Bytes: len(module("0"))}
+		x.must(x.broker.HoldVersion(t.Context(), model.HeldVersion{DeployedVersion: version, Plugin: "t-a", Queue: "t-a"}))
 	}
 	for i := range 6 {
 		x.deploy("t-a", module(fmt.Sprint(i)))
@@ -283,8 +284,8 @@ func TestAHeldVersionIsNotWithdrawnWhenLaterOnesAreDropped(t *testing.T) {
 	t.Parallel()
 	x := newTemplateRig(t, fmt.Sprintf(`plugin_templates: [{name: "t-*", queue: {jobs: {}}, module_bytes: %d}]`, 3*len(module("0"))))
 	x.deploy("t-a", module("0"))
-	first := broker.DeployedVersion{Digest: sha256Of(module("0")), Bytes: len(module("0"))}
-	x.must(x.broker.HoldVersion(t.Context(), broker.HeldVersion{DeployedVersion: first, Plugin: "t-a", Queue: "t-a"}))
+	first := model.DeployedVersion{Digest: sha256Of(module("0")), Bytes: len(module("0"))}
+	x.must(x.broker.HoldVersion(t.Context(), model.HeldVersion{DeployedVersion: first, Plugin: "t-a", Queue: "t-a"}))
 	_, err := x.admin.SetQueueStatus(t.Context(), "t-a", broker.QueueReceiveDisabled)
 	x.must(err)
 	x.send("t-a", broker.Outgoing{}) // so that the hold stays
@@ -366,7 +367,7 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	_, err := x.admin.RollBackPlugin(t.Context(), api.RollbackRequest{Plugin: "p", Wait: time.Minute}, nil)
 	x.must(err)
 	x.loseSince(written, "p", "t-a")
-	good := broker.ShortDigest(sha256Of(module("good")))
+	good := model.ShortDigest(sha256Of(module("good")))
 	x.awaitLossAdvice("deploy version " + good + " of p, set the values of t-a again")
 	_, err = x.tryDeploy("p", brokenModule)
 	x.must(err)
@@ -391,7 +392,7 @@ func TestALostDeployIsAnIncidentUntilItIsRepeated(t *testing.T) {
 	x.reloadRig = x.addHost("b", yaml)
 	x.deploy("p", module("next"))
 	x.loseSince(0, "p")
-	x.awaitLossAdvice("deploy version " + broker.ShortDigest(sha256Of(module("next"))) + " of p, deploy t-a and set its values again")
+	x.awaitLossAdvice("deploy version " + model.ShortDigest(sha256Of(module("next"))) + " of p, deploy t-a and set its values again")
 }
 
 func TestAHostWithTemplatesWarnsOfAMissingCache(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/templates"
 	"parley/internal/runner/postgres"
@@ -170,7 +170,7 @@ func (s *Server) describeTemplates() (all []hostsettings.Template) {
 		onPlan := func(plan string) hostsettings.Template {
 			entry := t.File.ForPlan(t.Index, t.Entry().Name, plan).Plugins[0]
 			return hostsettings.Template{
-				Limits:     broker.AttemptLimits{Time: time.Duration(*entry.Limits.Time), Memory: int64(*entry.Limits.Memory)},
+				Limits:     model.AttemptLimits{Time: time.Duration(*entry.Limits.Time), Memory: int64(*entry.Limits.Memory)},
 				MaxReaders: *cmp.Or(entry.MaxReaders, new(host.DefaultMaxReaders)),
 			}
 		}

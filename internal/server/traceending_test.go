@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/redistest"
 )
@@ -76,7 +77,7 @@ func TestAnUnsampledTraceEndsWithTheCommitThatFollowsAFailure(t *testing.T) {
 func TestAMessageThatLeftAfterAFailureIsNotDrawnAsFailing(t *testing.T) {
 	t.Parallel()
 	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
-	failed := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "dead_lettered", Reason: "Trap"}
+	failed := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "dead_lettered", Reason: "Trap"}
 	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{failed}))
 	awaitTrace(t, x.admin, "m", "message m on q unknown; attempt 1 dead_lettered")
 }
@@ -84,7 +85,7 @@ func TestAMessageThatLeftAfterAFailureIsNotDrawnAsFailing(t *testing.T) {
 func TestAnIDThatIsUsedAgainHasARowForEachMessage(t *testing.T) {
 	t.Parallel()
 	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
-	committed := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "committed"}
+	committed := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "committed"}
 	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{committed}))
 	x.send("m", "")
 	awaitTrace(t, x.admin, "m", "message m on q committed; attempt 1 committed; message m on q ready")
@@ -96,7 +97,7 @@ func TestTheStepsOfAWorkflowShareOneRow(t *testing.T) {
 	var steps []broker.Step
 	for i, step := range []string{"step a", "step b (workflow completed)", "workflow completed"} {
 		steps = append(steps, broker.Step{
-			Kind: broker.StepAttempt, At: time.Now().Add(time.Duration(i)), Queue: "q", MessageID: "w", Number: int64(7 + i), Attempt: 1, Outcome: "committed", WorkflowStep: step,
+			Kind: model.StepAttempt, At: time.Now().Add(time.Duration(i)), Queue: "q", MessageID: "w", Number: int64(7 + i), Attempt: 1, Outcome: "committed", WorkflowStep: step,
 		})
 	}
 	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), steps))
@@ -146,12 +147,12 @@ func TestTheMessagesOfABatchEndDifferently(t *testing.T) {
 	for n, id := range []string{"first", "ok", "dead", "later"} {
 		messages = append(messages, broker.Message{MessageID: id, SequenceNumber: int64(n + 1)})
 	}
-	unit := &broker.Unit{Messages: messages}
-	effects := []broker.Effect{
-		{Kind: broker.EffectDeadLetter, Index: 0, Reason: "Early"}, {Kind: broker.EffectDeadLetter, Index: 2, Reason: "Invalid", Text: "set apart"}, {Kind: broker.EffectDefer, Index: 3},
+	unit := &model.Unit{Messages: messages}
+	effects := []model.Effect{
+		{Kind: model.EffectDeadLetter, Index: 0, Reason: "Early"}, {Kind: model.EffectDeadLetter, Index: 2, Reason: "Invalid", Text: "set apart"}, {Kind: model.EffectDefer, Index: 3},
 	}
 	x.Telemetry().Recovered(&host.Attempt{Queue: "q", Number: 1, Unit: unit, Start: time.Now()},
-		&broker.Settlement{Verdict: broker.VerdictCommit, Unit: unit, Effects: effects}, host.Settled{Consequence: broker.Committed})
+		&model.Settlement{Verdict: model.VerdictCommit, Unit: unit, Effects: effects}, host.Settled{Consequence: model.Committed})
 	for id, want := range map[string][3]string{
 		"first": {"unknown", "dead_lettered", "Early"}, "ok": {"committed", "committed", ""},
 		"dead": {"unknown", "dead_lettered", "Invalid: set apart"}, "later": {"unknown", "deferred", ""},
@@ -208,7 +209,7 @@ func TestAnAttemptSaysHowLongItWaitedForItsPluginToLoad(t *testing.T) {
 	x.send("t-a", broker.Outgoing{MessageID: "warm"})
 	for id, hasWaited := range map[string]bool{"cold": true, "warm": false} {
 		steps := awaitTrace(t, x.admin, id, "message "+id+" on t-a dead; attempt 1 dead_lettered")
-		attempt := steps[slices.IndexFunc(steps, func(s api.TraceStep) bool { return s.Step == broker.StepAttempt })]
+		attempt := steps[slices.IndexFunc(steps, func(s api.TraceStep) bool { return s.Step == model.StepAttempt })]
 		if (attempt.Loading > 0) != hasWaited || attempt.Loading+attempt.SinceLoad > attempt.Wait+1e-6 {
 			t.Errorf("%s waited for %v s, and for the load %v s until %v s before its attempt", id, attempt.Wait, attempt.Loading, attempt.SinceLoad)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -50,7 +50,7 @@ func TestUsageIsCompleteAfterADeletionAndOnlyItsOwnerSeesIt(t *testing.T) {
 			t.Errorf("%s has used %+v", plugin, got)
 		}
 	}
-	from := time.Now().UTC().AddDate(0, 0, -broker.UsageDays+1).Format(time.DateOnly)
+	from := time.Now().UTC().AddDate(0, 0, -model.UsageDays+1).Format(time.DateOnly)
 	read := func(scope string, req api.UsageRequest) (names string, err error) {
 		req.From, req.Limit = cmp.Or(req.From, from), 1
 		for {
@@ -88,7 +88,7 @@ func TestUsageIsWrittenOnceOnAFullRedisAndExpires(t *testing.T) {
 	x := &templateRig{redis: redistest.Start(t), reloadRig: newReloadRig(t)}
 	x.connect(x.redis.URL())
 	rdb, store := x.redis.Client(t), x.admin.Client().Broker().Activity()
-	batch := []broker.PluginUsage{{Plugin: "a b", Attempts: 1, Failed: 2, Messages: 3, HandlerTime: 1500 * time.Microsecond, Fuel: 1<<51 + 1, HTTPCalls: 4}}
+	batch := []model.PluginUsage{{Plugin: "a b", Attempts: 1, Failed: 2, Messages: 3, HandlerTime: 1500 * time.Microsecond, Fuel: 1<<51 + 1, HTTPCalls: 4}}
 	x.must(store.AddUsage(t.Context(), "w", 2, batch))
 	x.must(rdb.ConfigSet(t.Context(), "maxmemory", "1").Err())
 	for _, number := range []int64{2, 1, 3, 3} {
@@ -98,7 +98,7 @@ func TestUsageIsWrittenOnceOnAFullRedisAndExpires(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	keys := rdb.Keys(t.Context(), "*:usage:*").Val()
-	if len(keys) < 2 || slices.ContainsFunc(keys, func(key string) bool { return rdb.TTL(t.Context(), key).Val() < broker.UsageDays*24*time.Hour }) {
+	if len(keys) < 2 || slices.ContainsFunc(keys, func(key string) bool { return rdb.TTL(t.Context(), key).Val() < model.UsageDays*24*time.Hour }) {
 		t.Errorf("each of %q must expire, and not early", keys)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -82,7 +83,7 @@ func checkUsageThroughFaults(t *testing.T, customers int, handlersCount bool) {
 	}
 	x.create(0, customers, func(int) string { return code })
 
-	retention := fmt.Sprint(((broker.UsageDays + 1) * 24 * time.Hour).Milliseconds())
+	retention := fmt.Sprint(((model.UsageDays + 1) * 24 * time.Hour).Milliseconds())
 	isUsage := func(words []string) bool { return slices.Contains(words, retention) }
 	x.sendRound(customers)
 	for _, h := range hosts { // it unloads every plugin

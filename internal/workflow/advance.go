@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -62,7 +62,7 @@ func (c *Call) advance() abi.Instruction {
 func (c *Call) checkBlocked() {
 	j := c.journal
 	if j.End == 0 && len(j.Steps)+len(j.Waits)+len(j.Children) == 0 {
-		_ = c.breakRule(broker.ReasonInvalidWorkflow, "%s the workflow awaits something that is no step, sleep, signal or child; do that inside a step. "+
+		_ = c.breakRule(model.ReasonInvalidWorkflow, "%s the workflow awaits something that is no step, sleep, signal or child; do that inside a step. "+
 			"If it is a limiter, lock or promise at module level, such as p-limit, other jobs share it; create it inside the workflow's function", c.place())
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -29,8 +30,8 @@ type Call struct {
 
 	sameStarts map[int]bool // unless nil, a replay notes here whether it starts each open child as the journal records
 
-	mail     []broker.JobMail // is added once the step has ended
-	reread   func(stepEnd int64) (mail []broker.JobMail, seen int64, read bool)
+	mail     []model.JobMail // is added once the step has ended
+	reread   func(stepEnd int64) (mail []model.JobMail, seen int64, read bool)
 	children []journal.Entry // outcomes that are not yet in the journal, oldest first
 	seen     int64           // all signals until then are known, so earlier deadlines have passed
 
@@ -42,13 +43,13 @@ type Call struct {
 	function  *function
 	shared    bool // the instance has other functions
 	inStep    bool
-	blockedAt int             // the length of the journal when a worker's function last blocked
-	hasSQL    bool            // the step has used its transaction
-	failure   failureClass    // of the step, if its SDK or its result has shown more than an ordinary error
-	options   options         // of the next command
-	ended     *endedStep      // nil until the step has its outcome
-	effects   []broker.Effect // of the step
-	finished  bool            // Next has said that nothing is left
+	blockedAt int            // the length of the journal when a worker's function last blocked
+	hasSQL    bool           // the step has used its transaction
+	failure   failureClass   // of the step, if its SDK or its result has shown more than an ordinary error
+	options   options        // of the next command
+	ended     *endedStep     // nil until the step has its outcome
+	effects   []model.Effect // of the step
+	finished  bool           // Next has said that nothing is left
 	broken    *brokenRule
 }
 
@@ -174,7 +175,7 @@ func (c *Call) CheckEffect(what string) error {
 		c.hasSQL = c.hasSQL || what == SQL
 		return nil
 	}
-	return c.breakRule(broker.ReasonOutsideStep, "the workflow made %s outside a step, %s; a replay would repeat it, so move it into a step and await it there", what, c.place())
+	return c.breakRule(model.ReasonOutsideStep, "the workflow made %s outside a step, %s; a replay would repeat it, so move it into a step and await it there", what, c.place())
 }
 
 // place says where the function is.
@@ -190,7 +191,7 @@ func (c *Call) Next(fs *Functions) (abi.Instruction, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inStep {
-		_ = c.breakRule(broker.ReasonInvalidWorkflow, "the SDK reported no result of %s", c.journal.Command(c.step))
+		_ = c.breakRule(model.ReasonInvalidWorkflow, "the SDK reported no result of %s", c.journal.Command(c.step))
 	}
 	if err := c.usable(); err != nil {
 		return abi.Instruction{}, err
@@ -225,7 +226,7 @@ func (c *Call) feed() abi.Instruction {
 	for f.fed < len(j.Entries) && (j.End == 0 || f.fed <= j.End) {
 		e := &j.Entries[f.fed]
 		if f.issued < len(j.Commands) && j.Commands[f.issued].Entry == f.fed {
-			_ = c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code does not get there%s", f.issued+1, e, mismatchRemedy(j))
+			_ = c.breakRule(model.ReasonJournalMismatch, "entry %d of the journal is %s, but the code does not get there%s", f.issued+1, e, mismatchRemedy(j))
 			break
 		}
 		f.fed++

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -53,7 +54,7 @@ func (d *delivery) childBackoff(least, most time.Duration) int64 {
 // noteRejections makes the round of requests go back to a child that its queue did not take, and returns the queue's words.
 func (d *delivery) noteRejections() (why string) {
 	for i := range d.mail {
-		if n := d.journal.Children[d.mail[i].ID]; d.mail[i].Kind == broker.MailRejected && n != 0 {
+		if n := d.journal.Children[d.mail[i].ID]; d.mail[i].Kind == model.MailRejected && n != 0 {
 			d.position.Sent, d.position.HoldUntil, why = min(d.position.Sent, n-1), d.childBackoff(minHold, maxHold), string(d.mail[i].Data)
 		}
 	}
@@ -73,7 +74,7 @@ func (d *delivery) cancelChildren(calls []int) {
 }
 
 // requestChildren continues the round of requests to the open children: starts, or cancels once the function has ended. It returns when to go on.
-func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
+func (d *delivery) requestChildren() (requests []model.Effect, wake int64) {
 	j, p, now := d.journal, &d.position, d.now()
 	switch {
 	case len(j.Children) == 0:
@@ -93,7 +94,7 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 		}
 		if n := p.Sent + 1; j.Command(n).Kind == journal.KindChild && j.IsOpen(n) {
 			request := d.request(n)
-			if request.Text != broker.ChildCancel && request.Queue == d.Queue && !SharesVersion(j.Journal, n) {
+			if request.Text != model.ChildCancel && request.Queue == d.Queue && !SharesVersion(j.Journal, n) {
 				request.Message.Properties[untiedProperty] = "1" // only now, since checkCommands rejects the system's properties
 			}
 			requests, size = append(requests, request), size+len(j.Command(n).Data)
@@ -109,15 +110,15 @@ func (d *delivery) requestChildren() (requests []broker.Effect, wake int64) {
 }
 
 // request has the same id and uid every time. A child has its parent's priority and properties, and so its fairness key.
-func (d *delivery) request(n int) broker.Effect {
+func (d *delivery) request(n int) model.Effect {
 	j, parent := d.journal, &d.Unit.Messages[0]
-	e := broker.Effect{Kind: broker.EffectChild, From: d.Queue, Queue: j.Command(n).Queue(), Text: broker.ChildCancel, UID: broker.DeriveUID(j.Key(n), "child")}
+	e := model.Effect{Kind: model.EffectChild, From: d.Queue, Queue: j.Command(n).Queue(), Text: model.ChildCancel, UID: broker.DeriveUID(j.Key(n), "child")}
 	if e.Message.MessageID = j.ChildID(n); j.End != 0 || j.Cancelled[n] {
 		return e
 	}
-	e.Text, e.Message.Body = broker.ChildStart, j.Command(n).Data
+	e.Text, e.Message.Body = model.ChildStart, j.Command(n).Data
 	if j.Command(n).AwaitsRetry() {
-		e.Text = broker.ChildWait
+		e.Text = model.ChildWait
 	}
 	e.Message.Properties, e.Message.PropertyTypes = map[string]string{}, parent.PropertyTypes
 	for name, value := range parent.Properties {
@@ -183,5 +184,5 @@ func (d *delivery) checkCommands(ctx context.Context) error {
 }
 
 func (d *delivery) checkResult(ctx context.Context, result []byte) error {
-	return d.Check(ctx, &broker.Effect{Kind: broker.EffectJobResult, Queue: d.Queue, Value: result})
+	return d.Check(ctx, &model.Effect{Kind: model.EffectJobResult, Queue: d.Queue, Value: result})
 }

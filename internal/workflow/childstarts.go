@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
@@ -32,9 +33,9 @@ func TiedChildren(j *journal.Journal, queue string) []int {
 }
 
 // replayStarts is Replay. It also returns those of TiedChildren that the code has not started in the same way, even if the replay fails.
-func replayStarts(j *journal.Journal, queue string, run func(*Call) broker.Settlement) (changed []int, err error) {
+func replayStarts(j *journal.Journal, queue string, run func(*Call) model.Settlement) (changed []int, err error) {
 	same := map[int]bool{}
-	err = Replay(j, nil, func(call *Call) broker.Settlement {
+	err = Replay(j, nil, func(call *Call) model.Settlement {
 		call.sameStarts = same
 		return run(call)
 	})
@@ -44,7 +45,7 @@ func replayStarts(j *journal.Journal, queue string, run func(*Call) broker.Settl
 // JobStore finds the relatives of a job.
 type JobStore interface {
 	journal.Store
-	// Job is as in broker.Jobs.
+	// Job is as in model.Jobs.
 	Job(ctx context.Context, queue, id, uid string) (broker.Job, error)
 }
 
@@ -54,7 +55,7 @@ type Target struct {
 	Queue, Digest string
 	Parents       *ParentCache
 	// Run calls the version's handler for a replay.
-	Run func(context.Context, *broker.Unit, *Call) broker.Settlement
+	Run func(context.Context, *model.Unit, *Call) model.Settlement
 }
 
 // Replay checks that a workflow replays on the version, and starts its open children in the same way there.
@@ -72,8 +73,8 @@ func (t *Target) replay(ctx context.Context, job *broker.Job, history *journal.J
 	if job.Input != nil {
 		m.Properties, m.PropertyTypes = job.Input.Properties, job.Input.PropertyTypes
 	}
-	unit := &broker.Unit{Messages: []broker.Message{m}}
-	return replayStarts(history, t.Queue, func(call *Call) broker.Settlement { return t.Run(ctx, unit, call) })
+	unit := &model.Unit{Messages: []broker.Message{m}}
+	return replayStarts(history, t.Queue, func(call *Call) model.Settlement { return t.Run(ctx, unit, call) })
 }
 
 // WouldStart reports whether the version would have started job as its parent did. It is true of a job that shares no parent's version.

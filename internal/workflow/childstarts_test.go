@@ -8,14 +8,15 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
 
 // oneParent is a JobStore with the workflow "parent".
-type oneParent struct{ part broker.JournalPart }
+type oneParent struct{ part model.JournalPart }
 
-func (s *oneParent) ReadJournal(context.Context, string, string, int, bool) (broker.JournalPart, error) {
+func (s *oneParent) ReadJournal(context.Context, string, string, int, bool) (model.JournalPart, error) {
 	return s.part, nil
 }
 
@@ -40,15 +41,15 @@ func TestSiblingsShareOneReplayOfTheirParent(t *testing.T) {
 
 	var replays atomic.Int32
 	target := Target{Store: store, Queue: "in", Digest: "new", Parents: new(ParentCache)}
-	target.Run = func(_ context.Context, _ *broker.Unit, call *Call) broker.Settlement {
+	target.Run = func(_ context.Context, _ *model.Unit, call *Call) model.Settlement {
 		if replays.Add(1) == 1 {
-			return broker.Settlement{Verdict: broker.VerdictRelease}
+			return model.Settlement{Verdict: model.VerdictRelease}
 		}
 		_, _ = call.Next(NewFunctions(0, 0))
 		for i := range children {
 			_, _ = call.Do(abi.Command{Kind: abi.DoChild, Name: "part", Queue: "in", Data: []byte(strconv.Itoa(i % 2))}, nil)
 		}
-		return broker.Settlement{Verdict: broker.VerdictRollback} // it diverges after the starts, so the parent stays
+		return model.Settlement{Verdict: model.VerdictRollback} // it diverges after the starts, so the parent stays
 	}
 	wouldStart := func(parent string, i int) (bool, error) {
 		return target.WouldStart(t.Context(), &broker.Job{ID: history.ChildID(i + 1), ParentQueue: "in", ParentID: parent})

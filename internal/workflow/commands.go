@@ -6,12 +6,13 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
 
 // Do takes a command of the function, and returns its number. staged has the effects of the attempt so far.
-func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
+func (c *Call) Do(command abi.Command, staged []model.Effect) (uint32, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.usable(); err != nil {
@@ -38,11 +39,11 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 	case k == abi.DoOptions:
 		var err error
 		if c.options, err = parseOptions(command.Data); err != nil {
-			return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s a call has invalid options: %v", c.place(), err)
+			return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s a call has invalid options: %v", c.place(), err)
 		}
 		return 0, nil
 	case k == abi.DoLose && command.Name == "idle":
-		if sleep := max(command.Number, -command.Number); sleep > 0 && sleep <= broker.MaxJournalEntries {
+		if sleep := max(command.Number, -command.Number); sleep > 0 && sleep <= model.MaxJournalEntries {
 			putLazily(&c.function.idle, int(sleep), command.Number > 0)
 		}
 		return 0, nil
@@ -53,7 +54,7 @@ func (c *Call) Do(command abi.Command, staged []broker.Effect) (uint32, error) {
 		if isHistory := command.Number != 0 && command.Number != int64(c.step); isHistory {
 			return 0, nil
 		}
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s: %s", c.place(), command.Data)
+		return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s: %s", c.place(), command.Data)
 	}
 	return 0, broker.ErrInvalid.With("the workflow command %d is unknown or out of place", command.Kind)
 }
@@ -75,12 +76,12 @@ func (c *Call) markLost(wait int, lost bool) {
 func (c *Call) issue(e journal.Entry) (uint32, error) {
 	f, o := c.function, c.options
 	if c.options = (options{}); c.inStep {
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.Command(c.step))
+		return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s was begun inside %s; steps cannot be nested, so move it out, or make it a plain function", &e, c.journal.Command(c.step))
 	}
 	if err := o.check(e.Kind); err != nil {
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", &e, err)
+		return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s: %v", &e, err)
 	}
-	if o.stepOptions != (stepOptions{}) && f.issued < broker.MaxJournalEntries {
+	if o.stepOptions != (stepOptions{}) && f.issued < model.MaxJournalEntries {
 		putLazily(&f.stepOptions, f.issued+1, o.stepOptions)
 	}
 	if f.issued < len(c.journal.Commands) {
@@ -102,7 +103,7 @@ func (c *Call) match(e *journal.Entry, o *options) (uint32, error) {
 	switch recorded := c.journal.Command(n); {
 	case recorded.IssuedKind() == e.Kind && recorded.Name == e.Name && recorded.Queue() == e.Queue():
 		if c.test != nil && recorded.Kind == e.Kind && !bytes.Equal(recorded.Data, e.Data) {
-			return 0, c.breakRule(broker.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
+			return 0, c.breakRule(model.ReasonJournalMismatch, "%s had the data %.100s, and in a replay has %.100s; outside steps, a workflow may depend only on its input "+
 				"and on what its steps return", e, recorded.Data, e.Data)
 		}
 		if e.IsDialog() && !bytes.Equal(recorded.Data, e.Data) {
@@ -118,7 +119,7 @@ func (c *Call) match(e *journal.Entry, o *options) (uint32, error) {
 	case e.Kind == journal.KindChanged:
 		return 0, nil
 	default:
-		return 0, c.breakRule(broker.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy(c.journal))
+		return 0, c.breakRule(model.ReasonJournalMismatch, "entry %d of the journal is %s, but the code now has %s there%s", n, recorded, e, mismatchRemedy(c.journal))
 	}
 }
 
@@ -134,33 +135,33 @@ func (c *Call) record(e journal.Entry, o *options) error {
 	e.At = c.now()
 	if e.Kind.EndsFunction() {
 		if step := j.UnawaitedStep(c.blockedAt); step != nil && e.Kind != journal.KindThrow {
-			return c.breakRule(broker.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
+			return c.breakRule(model.ReasonInvalidWorkflow, "the workflow ended without awaiting %s, which would never run; await it", step)
 		}
 		j.Add(j.checkedEnding(e))
 		return nil
 	}
-	if err := broker.CheckID("name of a "+e.ShownKind(), e.Label(), broker.MaxIDChars); err != nil {
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
+	if err := model.CheckID("name of a "+e.ShownKind(), e.Label(), model.MaxIDChars); err != nil {
+		return c.breakRule(model.ReasonInvalidWorkflow, "%s: %v", c.place(), err)
 	}
 	if e.IsDialog() {
 		if err := c.checkDialogOrder(&e); err != nil {
 			return err
 		}
 	}
-	if len(j.Commands) >= broker.MaxJournalEntries || j.Bytes+e.Size() > broker.MaxJournalBytes {
-		return c.breakRule(broker.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+
-			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.Commands), broker.MaxJournalEntries, j.Bytes, broker.MaxJournalBytes)
+	if len(j.Commands) >= model.MaxJournalEntries || j.Bytes+e.Size() > model.MaxJournalBytes {
+		return c.breakRule(model.ReasonJournalLimit, "%s does not fit in the journal, which has %d of %d entries and %d of %d bytes; deploy a version that calls restart "+
+			"here, or moves work to children, or returns less data, and then retry the job", &e, len(j.Commands), model.MaxJournalEntries, j.Bytes, model.MaxJournalBytes)
 	}
 	switch {
 	case !e.Kind.IsWait():
 	case o.Until != nil && *o.Until > e.At+maxWait:
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would end in more than %d years, at Unix millisecond %d", &e, maxWaitYears, *o.Until)
+		return c.breakRule(model.ReasonInvalidWorkflow, "%s would end in more than %d years, at Unix millisecond %d", &e, maxWaitYears, *o.Until)
 	case o.Until != nil:
 		e.Number = *o.Until
 	case e.Kind == journal.KindAwait && e.Number < 0:
 		e.Number = 0
 	case e.Number > maxWait:
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date, or use sleepUntil", &e, e.Number, maxWaitYears)
+		return c.breakRule(model.ReasonInvalidWorkflow, "%s would last %d ms, and the limit is %d years; give a duration, not a date, or use sleepUntil", &e, e.Number, maxWaitYears)
 	default:
 		e.Number = e.At + max(e.Number, 0)
 	}

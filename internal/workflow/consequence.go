@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -40,17 +41,17 @@ func (a failedAttempt) consequence() consequence {
 	}
 	switch {
 	case a.class == fatalError && a.step.Kind == journal.KindUndo: // no function is left to catch it
-		return consequence{parkReason: broker.ReasonFatalError}
+		return consequence{parkReason: model.ReasonFatalError}
 	case a.class == fatalError:
 		return consequence{throws: true, hasOwnLimit: true}
 	case a.class == missingGrant && ownLimit > 0 && !a.isLost: // a throw would undo good work, which a grant and a retry can finish
-		return consequence{parkReason: broker.ReasonCapabilityDenied}
+		return consequence{parkReason: model.ReasonCapabilityDenied}
 	case ownLimit > 0:
 		return consequence{throws: a.class == invalidResult || a.count >= ownLimit, hasOwnLimit: true}
 	case a.class == invalidResult:
-		return consequence{parkReason: broker.ReasonInvalidResult}
+		return consequence{parkReason: model.ReasonInvalidResult}
 	case a.queueLimit > 0 && a.count >= a.queueLimit:
-		return consequence{parkReason: broker.ReasonMaxDeliveryCount}
+		return consequence{parkReason: model.ReasonMaxDeliveryCount}
 	}
 	return consequence{}
 }

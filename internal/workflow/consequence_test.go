@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -16,17 +17,17 @@ func TestWhatAFailureLeadsTo(t *testing.T) {
 		want    consequence
 	}{
 		"an error":                        {failedAttempt{step: plain, count: 2, queueLimit: 3}, retried},
-		"the queue's last":                {failedAttempt{step: plain, count: 3, queueLimit: 3}, parked(broker.ReasonMaxDeliveryCount)},
+		"the queue's last":                {failedAttempt{step: plain, count: 3, queueLimit: 3}, parked(model.ReasonMaxDeliveryCount)},
 		"where the broker counts":         {failedAttempt{step: plain, count: 99}, retried},
 		"below its own limit":             {failedAttempt{step: limited, count: 1, queueLimit: 1}, retriedAlone},
 		"its own last":                    {failedAttempt{step: limited, count: 2}, thrown},
 		"a fatal error":                   {failedAttempt{step: plain, class: fatalError, count: 1}, thrown},
-		"a fatal error of an undo step":   {failedAttempt{step: undo, class: fatalError, count: 1}, parked(broker.ReasonFatalError)},
-		"an invalid result":               {failedAttempt{step: plain, class: invalidResult, count: 1}, parked(broker.ReasonInvalidResult)},
+		"a fatal error of an undo step":   {failedAttempt{step: undo, class: fatalError, count: 1}, parked(model.ReasonFatalError)},
+		"an invalid result":               {failedAttempt{step: plain, class: invalidResult, count: 1}, parked(model.ReasonInvalidResult)},
 		"an invalid result, with a limit": {failedAttempt{step: limited, class: invalidResult, count: 1}, thrown},
 		"a lost step":                     {failedAttempt{step: plain, isLost: true, count: 3, queueLimit: 3}, retriedAlone},
 		"a lost step's last":              {failedAttempt{step: plain, isLost: true, count: broker.DefaultMaxDelivery}, thrown},
-		"no grant, with a limit":          {failedAttempt{step: limited, class: missingGrant, count: 1}, parked(broker.ReasonCapabilityDenied)},
+		"no grant, with a limit":          {failedAttempt{step: limited, class: missingGrant, count: 1}, parked(model.ReasonCapabilityDenied)},
 		"no grant, without one":           {failedAttempt{step: plain, class: missingGrant, count: 1, queueLimit: 3}, retried},
 	} {
 		if got := c.attempt.consequence(); got != c.want {

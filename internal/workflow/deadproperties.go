@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // propertiesMember carries a step's dead-letter properties in the cause that the journal has, because the job parks only after its other
@@ -27,7 +28,7 @@ func splitCause(stored string) (cause, properties string) {
 		return stored, ""
 	}
 	if len(members) > 1 {
-		cause = broker.BoundCause(stored)
+		cause = model.BoundCause(stored)
 	}
 	return cause, string(members[propertiesMember])
 }
@@ -40,7 +41,7 @@ func (t *taskRound) checkProperties(f *TaskFailure) {
 	}
 }
 
-func (t *taskRound) setProperties(s *broker.Settlement, properties string) {
+func (t *taskRound) setProperties(s *model.Settlement, properties string) {
 	if m, err := t.parseProperties(properties); err == nil {
 		s.Properties, s.PropertyTypes = m.Properties, m.PropertyTypes
 	}
@@ -69,8 +70,8 @@ func (t *taskRound) parseProperties(text string) (m api.Outgoing, err error) {
 			size += len(name) + len(value)
 		}
 	}
-	if size > broker.MaxHeaderSize {
-		return m, broker.ErrHeaderSize.With("%d bytes with those of the job, the limit is %d", size, broker.MaxHeaderSize)
+	if size > model.MaxHeaderSize {
+		return m, broker.ErrHeaderSize.With("%d bytes with those of the job, the limit is %d", size, model.MaxHeaderSize)
 	}
-	return m, broker.CheckOutgoing(&m, math.MaxInt)
+	return m, model.CheckOutgoing(&m, math.MaxInt)
 }

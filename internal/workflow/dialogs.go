@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
@@ -29,12 +30,12 @@ func (c *Call) checkDialogOrder(e *journal.Entry) error {
 	switch {
 	case c.journal.Dialog(e.Name) != nil:
 		return c.checkSameDialog(e) // the host cannot rely on a worker's replay to compare them
-	case len(e.Name)-len(e.Label()) > broker.MaxIDChars:
-		return c.breakRule(broker.ReasonInvalidWorkflow, "the tag in the name of %s is too long", e)
+	case len(e.Name)-len(e.Label()) > model.MaxIDChars:
+		return c.breakRule(model.ReasonInvalidWorkflow, "the tag in the name of %s is too long", e)
 	case e.Kind == journal.KindAwait:
-		return c.breakRule(broker.ReasonInvalidWorkflow, "%s would never come, because a service learns of a dialog from its first message; send first", e)
+		return c.breakRule(model.ReasonInvalidWorkflow, "%s would never come, because a service learns of a dialog from its first message; send first", e)
 	case len(c.journal.OpenDialogs) >= journal.MaxOpenDialogs:
-		return c.breakRule(broker.ReasonJournalLimit, "%s would open more than %d dialogs at once; end earlier ones, or move them to children", e, journal.MaxOpenDialogs)
+		return c.breakRule(model.ReasonJournalLimit, "%s would open more than %d dialogs at once; end earlier ones, or move them to children", e, journal.MaxOpenDialogs)
 	}
 	return nil
 }
@@ -42,37 +43,37 @@ func (c *Call) checkDialogOrder(e *journal.Entry) error {
 // checkSameDialog breaks a rule if e continues a dialog with another service or contract, whose messages the code would not understand.
 func (c *Call) checkSameDialog(e *journal.Entry) error {
 	if mismatch := c.journal.DialogMismatch(e); mismatch != "" {
-		return c.breakRule(broker.ReasonJournalMismatch, "%s%s", mismatch, mismatchRemedy(c.journal))
+		return c.breakRule(model.ReasonJournalMismatch, "%s%s", mismatch, mismatchRemedy(c.journal))
 	}
 	return nil
 }
 
 // effectsOfDialogStep returns what step n does on a dialog that has not ended.
-func (j *liveJournal) effectsOfDialogStep(n int) ([]broker.Effect, error) {
+func (j *liveJournal) effectsOfDialogStep(n int) ([]model.Effect, error) {
 	dialog := j.Dialog(j.Command(n).Name)
 	call, err := j.Command(n).DialogCall()
 	if err != nil {
 		return nil, broker.ErrInvalid.With("its data is malformed: %v", err)
 	}
 	if call.End {
-		return []broker.Effect{endOf(dialog, call.Code, call.Description)}, nil
+		return []model.Effect{endOf(dialog, call.Code, call.Description)}, nil
 	}
-	send := broker.Effect{Kind: broker.EffectSend, Conversation: dialog.ID, Key: dialog.Name, To: dialog.Service, Contract: dialog.Contract}
+	send := model.Effect{Kind: model.EffectSend, Conversation: dialog.ID, Key: dialog.Name, To: dialog.Service, Contract: dialog.Contract}
 	begin := send
 	send.Message = broker.Outgoing{Type: call.Type, Body: append(call.BodyBase64, call.Body...)}
 	if send.UID = broker.DeriveUID(j.Key(n), string(j.Command(n).Data)); n != dialog.First {
-		return []broker.Effect{send}, nil
+		return []model.Effect{send}, nil
 	}
-	tooLong := broker.MaxLifetime.Milliseconds() + 1 // which the broker rejects, where a larger number could overflow
-	begin.Kind, begin.Lifetime = broker.EffectBegin, time.Duration(min(call.Lifetime, tooLong))*time.Millisecond
+	tooLong := model.MaxLifetime.Milliseconds() + 1 // which the broker rejects, where a larger number could overflow
+	begin.Kind, begin.Lifetime = model.EffectBegin, time.Duration(min(call.Lifetime, tooLong))*time.Millisecond
 	if call.Lifetime <= 0 { // it needs no default, because it ends with its job
-		begin.Lifetime = broker.Forever
+		begin.Lifetime = model.Forever
 	}
-	return []broker.Effect{begin, send}, nil
+	return []model.Effect{begin, send}, nil
 }
 
-func endOf(dialog *journal.Dialog, code int, text string) broker.Effect {
-	return broker.Effect{Kind: broker.EffectEnd, Conversation: dialog.ID, Key: dialog.Name, To: dialog.Service, Code: code, Text: text}
+func endOf(dialog *journal.Dialog, code int, text string) model.Effect {
+	return model.Effect{Kind: model.EffectEnd, Conversation: dialog.ID, Key: dialog.Name, To: dialog.Service, Code: code, Text: text}
 }
 
 // checkDialogStep rejects a step that the broker would not take, and returns the queue that a send reaches.
@@ -97,7 +98,7 @@ func (d *delivery) dialogOutcome(ctx context.Context, n int) (outcome *journal.E
 	queue, err = d.checkDialogStep(ctx, n)
 	switch call, _ := j.Command(n).DialogCall(); {
 	case isPermanent(err) || errors.Is(err, broker.ErrUnknownEntity):
-		outcome.Data, err = journal.ErrorReply(journal.CodeJobFailed, english.FirstRunes(err.Error(), broker.MaxErrorText)), nil
+		outcome.Data, err = journal.ErrorReply(journal.CodeJobFailed, english.FirstRunes(err.Error(), model.MaxErrorText)), nil
 	case call.End && call.Code != 0:
 		outcome.Data = journal.ErrorReply(call.Code, call.Description)
 	case call.End:
@@ -144,7 +145,7 @@ func (t *taskRound) runDialogStep(ctx context.Context) error {
 }
 
 // dialogEffects returns the effects of the entries that are about to be committed. A function that returns or restarts ends its dialogs.
-func (d *delivery) dialogEffects() (effects []broker.Effect) {
+func (d *delivery) dialogEffects() (effects []model.Effect) {
 	j := d.journal
 	var ended []*journal.Dialog
 	for i := j.Stored; i < len(j.Entries); i++ {
@@ -176,7 +177,7 @@ func (j *liveJournal) hasSucceeded() bool {
 }
 
 // failDialogs returns the Errors for the services of a job that ends with that outcome.
-func (j *liveJournal) failDialogs(outcome broker.JobStatus) []broker.Effect {
+func (j *liveJournal) failDialogs(outcome broker.JobStatus) []model.Effect {
 	switch {
 	case j.hasSucceeded():
 		return nil
@@ -186,7 +187,7 @@ func (j *liveJournal) failDialogs(outcome broker.JobStatus) []broker.Effect {
 	return j.endDialogs(journal.CodeJobFailed, "job "+j.JobID+" has failed")
 }
 
-func (j *liveJournal) endDialogs(code int, text string) (effects []broker.Effect) {
+func (j *liveJournal) endDialogs(code int, text string) (effects []model.Effect) {
 	for _, dialog := range j.OpenDialogs {
 		if dialog.ID != "" {
 			effects = append(effects, endOf(dialog, code, text))

@@ -3,7 +3,7 @@ package workflow
 import (
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -24,7 +24,7 @@ func TestTheCommitThatReadsAnErrorRepeatsIt(t *testing.T) {
 	outcome, _ := j.DueOutcome(0, nil)
 	j.Add(outcome)
 	effects := (&delivery{engine: new(Engine), journal: j}).dialogEffects()
-	if len(effects) != 1 || effects[0].Kind != broker.EffectEnd || effects[0].Code != 127 {
+	if len(effects) != 1 || effects[0].Kind != model.EffectEnd || effects[0].Code != 127 {
 		t.Errorf("got %+v", effects)
 	}
 }

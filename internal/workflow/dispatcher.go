@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -24,17 +25,17 @@ type TaskBroker interface {
 	// QueueSettings has the limit and backoff of attempts.
 	QueueSettings(ctx context.Context, queue string) (broker.QueueSettings, error)
 	// ReceiveWorkflows locks jobs.
-	ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]broker.Delivery, error)
+	ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error)
 	// Locked finds a token's message, with the head of its journal.
-	Locked(ctx context.Context, path string, tokens []string) ([]broker.Delivery, error)
+	Locked(ctx context.Context, path string, tokens []string) ([]model.Delivery, error)
 	// CheckEffect rejects what a commit would.
-	CheckEffect(ctx context.Context, unit *broker.Unit, e *broker.Effect) error
+	CheckEffect(ctx context.Context, unit *model.Unit, e *model.Effect) error
 	// Checkpoint applies effects, and keeps the lock.
-	Checkpoint(ctx context.Context, queue string, d broker.Delivery, effects []broker.Effect, output string, predicted bool) error
+	Checkpoint(ctx context.Context, queue string, d model.Delivery, effects []model.Effect, output string, predicted bool) error
 	// ReportJobs appends output.
-	ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error)
-	// ListJobs is as in broker.Jobs.
-	ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (broker.JobPage, error)
+	ReportJobs(ctx context.Context, queue string, reports []model.JobReport) ([]error, error)
+	// ListJobs is as in model.Jobs.
+	ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (model.JobPage, error)
 }
 
 // Dispatcher hands workflows to workers, and applies their replies. It keeps only caches, so any host can take any reply.
@@ -42,10 +43,10 @@ type Dispatcher struct {
 	Engine Engine
 	Broker TaskBroker
 	// Received and Settle begin and end an attempt, as for any lock token.
-	Received func(ctx context.Context, queue string, d broker.Delivery) (_ context.Context, traceparent string)
-	Settle   func(ctx context.Context, queue string, all []broker.TokenSettlement) ([]broker.SettleResult, error)
+	Received func(ctx context.Context, queue string, d model.Delivery) (_ context.Context, traceparent string)
+	Settle   func(ctx context.Context, queue string, all []model.TokenSettlement) ([]model.SettleResult, error)
 	// Observe may add trace context to a round, and returns the function to call once it is stored. It may be nil.
-	Observe func(queue string, d broker.Delivery, round *Round) (stored func())
+	Observe func(queue string, d model.Delivery, round *Round) (stored func())
 
 	mu          sync.Mutex        // guards predictions
 	predictions cache[prediction] // by lock token
@@ -76,7 +77,7 @@ func (p *Dispatcher) Receive(ctx context.Context, queue string, most, parallel i
 }
 
 // beginAll releases the deliveries that fail, and leaves out those that need no worker.
-func (p *Dispatcher) beginAll(ctx context.Context, queue *broker.QueueSettings, all []broker.Delivery, parallel int) ([]Task, time.Time, error) {
+func (p *Dispatcher) beginAll(ctx context.Context, queue *broker.QueueSettings, all []model.Delivery, parallel int) ([]Task, time.Time, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
 	now, clockErr := p.Broker.QueueClock(ctx, queue.Name)
@@ -101,7 +102,7 @@ func (p *Dispatcher) beginAll(ctx context.Context, queue *broker.QueueSettings, 
 	return slices.DeleteFunc(tasks, func(t Task) bool { return t.LockToken == "" }), now, cmp.Or(errs...)
 }
 
-func (p *Dispatcher) begin(ctx context.Context, queue *broker.QueueSettings, d broker.Delivery, now time.Time, parallel int) (Task, error) {
+func (p *Dispatcher) begin(ctx context.Context, queue *broker.QueueSettings, d model.Delivery, now time.Time, parallel int) (Task, error) {
 	_, traceparent := p.Received(ctx, queue.Name, d)
 	lease := p.lease(queue, d)
 	lease.Now = now
@@ -119,10 +120,10 @@ func (p *Dispatcher) begin(ctx context.Context, queue *broker.QueueSettings, d b
 	return task, nil
 }
 
-func (p *Dispatcher) lease(queue *broker.QueueSettings, d broker.Delivery) Lease {
+func (p *Dispatcher) lease(queue *broker.QueueSettings, d model.Delivery) Lease {
 	return Lease{
 		Namespace: p.Broker.Namespace(), Queue: queue.Name, Settings: queue, Unit: d.Unit, Age: time.Since(d.ReceivedAt),
-		Check: func(ctx context.Context, e *broker.Effect) error { return p.Broker.CheckEffect(ctx, d.Unit, e) },
+		Check: func(ctx context.Context, e *model.Effect) error { return p.Broker.CheckEffect(ctx, d.Unit, e) },
 	}
 }
 
@@ -130,7 +131,7 @@ func (p *Dispatcher) lease(queue *broker.QueueSettings, d broker.Delivery) Lease
 func (p *Dispatcher) Release(ctx context.Context, queue, token string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
-	_, _ = p.Settle(ctx, queue, []broker.TokenSettlement{{Token: token, Settlement: broker.Settlement{Verdict: broker.VerdictRelease}}})
+	_, _ = p.Settle(ctx, queue, []model.TokenSettlement{{Token: token, Settlement: model.Settlement{Verdict: model.VerdictRelease}}})
 }
 
 // Reply takes a worker's reply, and returns its next task. authorize checks each queue that the reply reaches.
@@ -141,7 +142,7 @@ func (p *Dispatcher) Reply(ctx context.Context, queue, token string, reply *Task
 	if err != nil {
 		return Task{}, err
 	}
-	complete := func(d broker.Delivery) (Round, error) {
+	complete := func(d model.Delivery) (Round, error) {
 		lease := p.lease(&settings, d)
 		lease.Authorize = authorize
 		return p.Engine.Complete(ctx, lease, reply)
@@ -165,9 +166,9 @@ func (p *Dispatcher) Reply(ctx context.Context, queue, token string, reply *Task
 	return round.Task, err
 }
 
-func (p *Dispatcher) apply(ctx context.Context, queue string, d broker.Delivery, round *Round, predicted bool) error {
+func (p *Dispatcher) apply(ctx context.Context, queue string, d model.Delivery, round *Round, predicted bool) error {
 	if round.Seal != nil {
-		if _, err := p.Broker.ReportJobs(ctx, queue, []broker.JobReport{{Token: d.Token, Output: round.Seal}}); err != nil {
+		if _, err := p.Broker.ReportJobs(ctx, queue, []model.JobReport{{Token: d.Token, Output: round.Seal}}); err != nil {
 			return err
 		}
 	}
@@ -185,11 +186,11 @@ func (p *Dispatcher) apply(ctx context.Context, queue string, d broker.Delivery,
 		p.remember(queue, d, round)
 		return nil
 	}
-	results, err := p.Settle(ctx, queue, []broker.TokenSettlement{{Token: d.Token, Settlement: *round.Settlement}})
+	results, err := p.Settle(ctx, queue, []model.TokenSettlement{{Token: d.Token, Settlement: *round.Settlement}})
 	switch {
 	case err != nil:
 		return err
-	case results[0].Consequence == broker.Lost:
+	case results[0].Consequence == model.Lost:
 		return results[0].Err
 	case results[0].Err != nil: // the lock has ended without the commit, and the next delivery deals with that
 		round.Task = Task{Time: round.Task.Time, Done: true}
@@ -199,7 +200,7 @@ func (p *Dispatcher) apply(ctx context.Context, queue string, d broker.Delivery,
 	return nil
 }
 
-// historiesPerPage is small, since each may have broker.MaxJournalBytes.
+// historiesPerPage is small, since each may have model.MaxJournalBytes.
 const historiesPerPage = 10
 
 // IsUnfinished reports whether a job is a workflow that has begun, and may still run.
@@ -208,12 +209,12 @@ func IsUnfinished(job *broker.Job) bool {
 }
 
 // listUnfinished returns a page of unfinished workflows. Among many finished jobs it may be short or empty.
-func (p *Dispatcher) listUnfinished(ctx context.Context, queue, cursor string) (broker.JobPage, error) {
-	found := broker.JobPage{Next: cursor}
-	for range broker.MaxJobPage / historiesPerPage {
+func (p *Dispatcher) listUnfinished(ctx context.Context, queue, cursor string) (model.JobPage, error) {
+	found := model.JobPage{Next: cursor}
+	for range model.MaxJobPage / historiesPerPage {
 		page, err := p.Broker.ListJobs(ctx, queue, "", found.Next, historiesPerPage-len(found.Jobs))
 		if err != nil {
-			return broker.JobPage{}, err
+			return model.JobPage{}, err
 		}
 		found.Jobs = append(found.Jobs, slices.DeleteFunc(page.Jobs, func(job broker.Job) bool { return !IsUnfinished(&job) })...)
 		if found.Next = page.Next; found.Next == "" || len(found.Jobs) == historiesPerPage {

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -64,13 +65,13 @@ func (d *delivery) dropRequestedCalls(ctx context.Context) bool {
 			continue
 		}
 		shorter := j.FirstCommands(kept)
-		changed, mismatch := replayStarts(shorter, d.Queue, func(call *Call) broker.Settlement {
+		changed, mismatch := replayStarts(shorter, d.Queue, func(call *Call) model.Settlement {
 			s, _ := d.Code.Run(ctx, current, call)
 			return s
 		})
 		if mismatch != nil || len(changed) > 0 {
 			d.warn("a workflow was not recovered, because it does not replay with this host's config; pass that to job upgrade with --config",
-				"version", broker.ShortDigest(d.digest))
+				"version", model.ShortDigest(d.digest))
 			return false
 		}
 		d.journal, d.digest, d.hasDroppedCalls = newLiveJournal(shorter), current, true

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -86,7 +87,7 @@ func (o *options) check(k journal.Kind) error {
 }
 
 func (b *backoff) check() error {
-	longest := broker.MaxAskedPause.Milliseconds()
+	longest := model.MaxAskedPause.Milliseconds()
 	switch {
 	case b.Initial < 0 || b.Initial > longest || b.Max > longest:
 		return errors.New("its backoff must be from 0 to 24 hours; for a longer one, sleep in a loop")
@@ -119,7 +120,7 @@ func (c *Call) StepTimeout(limit time.Duration, setting string) (time.Duration, 
 	}
 	timeout := time.Duration(c.function.stepOptions[c.step].Timeout) * time.Millisecond
 	if timeout > limit {
-		return 0, c.breakRule(broker.ReasonInvalidWorkflow, "%s has a timeout of %v, but every attempt ends after %v; raise %s or lower the timeout, and then retry the job",
+		return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s has a timeout of %v, but every attempt ends after %v; raise %s or lower the timeout, and then retry the job",
 			c.journal.Command(c.step), timeout, limit, setting)
 	}
 	return timeout, nil

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -31,7 +31,7 @@ func (c *Call) describesValue(command abi.Command) bool {
 		c.function.typed = true
 	case command.Kind == abi.DoCause:
 		if c.journal.End == 0 && !c.verify {
-			c.journal.thrown = broker.BoundCause(string(command.Data))
+			c.journal.thrown = model.BoundCause(string(command.Data))
 		}
 	case command.Kind == abi.DoInvalidValue:
 		c.rejectValue(command.Data)
@@ -45,12 +45,12 @@ func (c *Call) describesValue(command abi.Command) bool {
 func (c *Call) rejectValue(why []byte) {
 	switch {
 	case !c.inStep:
-		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", c.place(), why)
+		_ = c.breakRule(model.ReasonInvalidResult, "%s: %s", c.place(), why)
 	case c.failedAttempt(invalidResult).consequence().throws:
 		c.failure = invalidResult
 	default:
 		c.failure = invalidResult
-		_ = c.breakRule(broker.ReasonInvalidResult, "%s: %s", c.journal.Command(c.step), why)
+		_ = c.breakRule(model.ReasonInvalidResult, "%s: %s", c.journal.Command(c.step), why)
 	}
 }
 
@@ -75,8 +75,8 @@ func (c *Call) failedAttempt(class failureClass) failedAttempt {
 func (d *delivery) lastFailure(step *journal.Entry) journal.Entry {
 	reason, cause := d.lastReason, d.lastCause
 	text := strings.TrimPrefix(d.lastText, step.String()+": ") // settleFailedStep names the step for operators, and the function knows it
-	if reason != broker.ReasonFatalError && reason != broker.ReasonHandlerError {
-		cause = cmp.Or(cause, broker.CauseOfReason(reason, text))
+	if reason != model.ReasonFatalError && reason != model.ReasonHandlerError {
+		cause = cmp.Or(cause, model.CauseOfReason(reason, text))
 		text = reason + ": " + text
 	}
 	return journal.Entry{Kind: journal.KindRejected, Text: abi.RejectStep, Data: []byte(text), Name: cause}

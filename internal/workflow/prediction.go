@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -20,12 +21,12 @@ const (
 
 // prediction is what Locked would return for a token if nothing has happened to its job.
 type prediction struct {
-	broker.Delivery
+	model.Delivery
 	queue, stamp string
 }
 
 // predictHead returns the journal's head after the checkpoint c, or nil unless one more step would just be checkpointed too.
-func (t *taskRound) predictHead(c *broker.JournalCommit) *broker.JournalHead {
+func (t *taskRound) predictHead(c *model.JournalCommit) *broker.JournalHead {
 	j := t.journal
 	isUndisturbed := !t.head.HasMail && t.head.Cancel == broker.NotCancelled && !t.isPaused() && len(j.Failures) == 0
 	keepsLock := t.ending == nil && !t.isPaced() && !t.hasOldCounts() && !j.nextPageEndsTurn()
@@ -57,13 +58,13 @@ func (r *TaskReply) onlyBeginsSteps() bool {
 }
 
 // remember keeps the prediction of a round that is stored.
-func (p *Dispatcher) remember(queue string, d broker.Delivery, round *Round) {
+func (p *Dispatcher) remember(queue string, d model.Delivery, round *Round) {
 	if round.nextHead == nil {
 		return
 	}
 	m := d.Unit.Messages[0]
 	m.Journal = round.nextHead
-	d.Unit = &broker.Unit{Messages: []broker.Message{m}}
+	d.Unit = &model.Unit{Messages: []broker.Message{m}}
 	weight := predictionMemory + len(m.Body)
 	for name, value := range m.Properties {
 		weight += len(name) + len(value)
@@ -75,13 +76,13 @@ func (p *Dispatcher) remember(queue string, d broker.Delivery, round *Round) {
 }
 
 // predict returns the token's delivery without a read, if that suits the reply.
-func (p *Dispatcher) predict(ctx context.Context, queue, token string, reply *TaskReply) (_ broker.Delivery, ok bool) {
+func (p *Dispatcher) predict(ctx context.Context, queue, token string, reply *TaskReply) (_ model.Delivery, ok bool) {
 	p.mu.Lock()
 	last, found := p.predictions.take(token)
 	p.mu.Unlock()
 	isLatest := found && last.queue == queue && last.stamp == reply.Stamp
 	if !isLatest || !reply.onlyBeginsSteps() || time.Since(last.ReceivedAt) > longestTurn {
-		return broker.Delivery{}, false
+		return model.Delivery{}, false
 	}
 	head := last.Unit.Messages[0].Journal
 	now, err := p.Broker.QueueClock(ctx, queue) // an estimate, with which the journal's times must not go back

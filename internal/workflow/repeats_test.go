@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -29,11 +30,11 @@ func TestARoundOfRequestsEndsWhateverTheNumberOfChildren(t *testing.T) {
 		}
 		j.Add(journal.Entry{Kind: journal.KindAwait, Name: "go"})
 		j.Seal(len(j.Entries))
-		d := &delivery{engine: new(Engine), journal: j, Delivery: Delivery{Unit: &broker.Unit{Messages: make([]broker.Message, 1)}, Now: func() time.Time { return now }}}
+		d := &delivery{engine: new(Engine), journal: j, Delivery: Delivery{Unit: &model.Unit{Messages: make([]broker.Message, 1)}, Now: func() time.Time { return now }}}
 		for round := range 3 {
 			sent, wake := 0, int64(journal.AtOnce)
 			for d.seen, d.began = now.UnixMilli(), now; wake <= d.seen && sent <= children; {
-				var requests []broker.Effect
+				var requests []model.Effect
 				requests, wake = d.requestChildren()
 				sent += len(requests)
 			}

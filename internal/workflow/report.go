@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -148,7 +149,7 @@ func (d *delivery) senderOf(signal *journal.Entry) string {
 	if signal.Kind != journal.KindSignal {
 		return ""
 	}
-	if i := slices.IndexFunc(d.mail, func(m broker.JobMail) bool { return m.ID == signal.SignalKey() }); i >= 0 {
+	if i := slices.IndexFunc(d.mail, func(m model.JobMail) bool { return m.ID == signal.SignalKey() }); i >= 0 {
 		return d.mail[i].Traceparent
 	}
 	return ""

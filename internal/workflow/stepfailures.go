@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
@@ -21,7 +22,7 @@ func (f *TaskFailure) class() failureClass {
 		return fatalError
 	case f.Kind == failedInvalid:
 		return invalidResult
-	case f.Reason == broker.ReasonCapabilityDenied:
+	case f.Reason == model.ReasonCapabilityDenied:
 		return missingGrant
 	}
 	return ordinaryError
@@ -33,7 +34,7 @@ func (t *taskRound) consequenceOf(r *TaskResult, count int) consequence {
 	case failedPostponed:
 		return consequence{}
 	case failedDead:
-		return consequence{parkReason: cmp.Or(r.Failure.Reason, broker.ReasonHandlerError)}
+		return consequence{parkReason: cmp.Or(r.Failure.Reason, model.ReasonHandlerError)}
 	}
 	return failedAttempt{
 		step: t.journal.Command(r.Call), class: r.Failure.class(), count: count,
@@ -46,10 +47,10 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	j, f := t.journal, r.Failure
 	t.checkProperties(f)
 	step, earlierFailures := *j.Command(r.Call), j.Failures[r.Call]
-	count, reason := earlierFailures.Counted+1, cmp.Or(f.Reason, broker.ReasonHandlerError)
-	message, cause := f.Message, broker.BoundCause(f.Cause)
+	count, reason := earlierFailures.Counted+1, cmp.Or(f.Reason, model.ReasonHandlerError)
+	message, cause := f.Message, model.BoundCause(f.Cause)
 	if f.Kind == failedWithError && f.Reason != "" {
-		message, cause = reason+": "+message, cmp.Or(cause, broker.CauseOfReason(reason, message))
+		message, cause = reason+": "+message, cmp.Or(cause, model.CauseOfReason(reason, message))
 	}
 	isPostponed, next := f.Kind == failedPostponed, t.consequenceOf(r, count)
 	if f.Kind == failedInvalid {
@@ -63,34 +64,34 @@ func (t *taskRound) recordFailure(r *TaskResult, own *backoff) {
 	}
 	e := journal.Entry{Kind: journal.KindFailed, Command: r.Call, At: t.now(), Data: []byte(message), Name: cause}
 	if isPostponed {
-		e.Kind, reason = journal.KindPostponed, broker.ReasonRemoteUnavailable
+		e.Kind, reason = journal.KindPostponed, model.ReasonRemoteUnavailable
 	}
 	isLastTry := true
 	switch {
 	case next.throws:
 		e.Kind, e.Text, e.Number, t.behind = journal.KindRejected, abi.RejectStep, int64(count), true
 		if f.Kind != failedWithError {
-			reason = broker.ReasonFatalError
+			reason = model.ReasonFatalError
 		}
 	case next.parkReason != "":
 		if e.Text = next.parkReason; f.Properties != "" {
 			e.Name = causeWithProperties(cause, f.Properties)
 		}
-	case j.Bytes > broker.MaxJournalBytes:
-		e.Text, e.Data = broker.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
+	case j.Bytes > model.MaxJournalBytes:
+		e.Text, e.Data = model.ReasonJournalLimit, []byte("its failed attempts do not fit in the journal; the last: "+message)
 	default:
 		isLastTry = false
 		e.Number = e.At + t.backoffAfter(f, earlierFailures, own).Milliseconds()
-		e.Name, e.Data = "", []byte(english.FirstRunes(message, broker.MaxAttemptText))
+		e.Name, e.Data = "", []byte(english.FirstRunes(message, model.MaxAttemptText))
 	}
 	j.Add(e)
 
 	t.report.Stack = StackIn(f.Cause)
 	attempt := t.reportAttempt(r)
 	attempt.Reason, attempt.Error, attempt.Postponed, attempt.LastTry = reason, f.Message, isPostponed, isLastTry
-	t.rollback = &broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause}
+	t.rollback = &model.Settlement{Verdict: model.VerdictRollback, FailReason: reason, FailText: fmt.Sprintf("%s: %s", &step, f.Message), Cause: cause}
 	if isPostponed {
-		t.rollback.Verdict, t.rollback.IsSnooze = broker.VerdictPostpone, t.delay(f) > 0
+		t.rollback.Verdict, t.rollback.IsSnooze = model.VerdictPostpone, t.delay(f) > 0
 		return
 	}
 	// The queue's limits apply only while the message's count is the step's.
@@ -106,12 +107,12 @@ func (t *taskRound) backoffAfter(f *TaskFailure, before journal.StepFailures, ow
 	case delay > 0, delay == 0 && !postponed:
 		return delay
 	case own != nil:
-		return broker.RetryPause(count+1, own.retry(), rand.Float64())
+		return model.RetryPause(count+1, own.retry(), rand.Float64())
 	case postponed:
-		m := broker.Message{Properties: map[string]string{broker.PropertyPostponements: strconv.Itoa(count)}}
-		return (&broker.Settlement{Unit: &broker.Unit{Messages: []broker.Message{m}}}).PostponePause(rand.Float64())
+		m := broker.Message{Properties: map[string]string{model.PropertyPostponements: strconv.Itoa(count)}}
+		return (&model.Settlement{Unit: &model.Unit{Messages: []broker.Message{m}}}).PostponePause(rand.Float64())
 	}
-	return broker.RetryPause(count+1, t.Settings.Retry, rand.Float64())
+	return model.RetryPause(count+1, t.Settings.Retry, rand.Float64())
 }
 
 // delay is negative if the failure has none.
@@ -119,10 +120,10 @@ func (t *taskRound) delay(f *TaskFailure) time.Duration {
 	if f.Delay == nil {
 		return -1
 	}
-	if *f.Delay > broker.MaxAskedPause.Milliseconds() {
+	if *f.Delay > model.MaxAskedPause.Milliseconds() {
 		t.warnOnce("a workflow's requested delay was capped at a day; to wait longer, sleep")
 	}
-	return time.Duration(min(*f.Delay, broker.MaxAskedPause.Milliseconds())) * time.Millisecond
+	return time.Duration(min(*f.Delay, model.MaxAskedPause.Milliseconds())) * time.Millisecond
 }
 
 func (t *taskRound) reportAttempt(r *TaskResult) *StepAttempt {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
@@ -48,23 +49,23 @@ func (c *Call) rolledBack() (names []string) {
 	return names
 }
 
-func effectName(kind broker.EffectKind, queue string) string {
+func effectName(kind model.EffectKind, queue string) string {
 	switch kind {
-	case broker.EffectSendTo:
+	case model.EffectSendTo:
 		return fmt.Sprintf("sends to %q", queue)
-	case broker.EffectSignal:
+	case model.EffectSignal:
 		return fmt.Sprintf("signals to jobs of %q", queue)
-	case broker.EffectCancelJob:
+	case model.EffectCancelJob:
 		return fmt.Sprintf("cancels of jobs of %q", queue)
-	case broker.EffectPutState, broker.EffectDeleteState:
+	case model.EffectPutState, model.EffectDeleteState:
 		return "writes of state"
-	case broker.EffectBegin, broker.EffectSend, broker.EffectEnd, broker.EffectMove, broker.EffectTimer, broker.EffectCancelTimer:
+	case model.EffectBegin, model.EffectSend, model.EffectEnd, model.EffectMove, model.EffectTimer, model.EffectCancelTimer:
 		return "dialog calls"
 	}
 	return "other effects"
 }
 
-var workerEffectKinds = map[string]broker.EffectKind{"send": broker.EffectSendTo, "signal": broker.EffectSignal, "cancel": broker.EffectCancelJob}
+var workerEffectKinds = map[string]model.EffectKind{"send": model.EffectSendTo, "signal": model.EffectSignal, "cancel": model.EffectCancelJob}
 
 // discardedIn names the effects that a worker has listed in the cause of an invalid result.
 func discardedIn(cause string) (names []string, isReported bool) {
@@ -85,7 +86,7 @@ func (d *delivery) supplyNote() string {
 
 // StepWithoutResult returns the number of the step whose invalid result has parked the job, or 0.
 func StepWithoutResult(j *journal.Journal, job *broker.Job) int {
-	if !job.DeadLettered || job.Reason != broker.ReasonInvalidResult || j.End != 0 {
+	if !job.DeadLettered || job.Reason != model.ReasonInvalidResult || j.End != 0 {
 		return 0
 	}
 	step := j.NextStep()
@@ -103,7 +104,7 @@ func StepWithoutResult(j *journal.Journal, job *broker.Job) int {
 func (d *delivery) takeSuppliedResults() (count int) {
 	j := d.journal
 	for _, m := range d.mail {
-		if m.Kind != broker.MailResult || j.End != 0 || d.head.Cancel != broker.NotCancelled {
+		if m.Kind != model.MailResult || j.End != 0 || d.head.Cancel != broker.NotCancelled {
 			break
 		}
 		at := slices.IndexFunc(j.Steps, func(n int) bool { return j.Key(n) == m.ID })

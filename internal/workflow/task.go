@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -18,20 +19,20 @@ const WorkerDigest = "87eba76e7f3164534045ba922e7770fb58bbd14ad732bbf5ba6f11cc56
 type Lease struct {
 	Namespace, Queue string
 	Settings         *broker.QueueSettings
-	Unit             *broker.Unit
+	Unit             *model.Unit
 	Now              time.Time     // by the broker's clock; needed only for a job without a journal
 	Age              time.Duration // of the lock
-	Check            func(context.Context, *broker.Effect) error
+	Check            func(context.Context, *model.Effect) error
 	Authorize        func(queue string) error // for a child, a send or a signal
 }
 
 // Round is what the broker is to do before the worker gets Task.
 type Round struct {
 	Task       Task
-	Seal       *broker.JobAppend  // to append first, so that readers learn if Redis has lost the end of a step's output
-	Checkpoint []broker.Effect    // to apply under the lock; nil: none
-	Output     string             // what the checkpoint makes of the job's open output: "commit", "discard" or ""
-	Settlement *broker.Settlement // to end the lock with, after the checkpoint; nil: the worker keeps it
+	Seal       *broker.JobAppend // to append first, so that readers learn if Redis has lost the end of a step's output
+	Checkpoint []model.Effect    // to apply under the lock; nil: none
+	Output     string            // what the checkpoint makes of the job's open output: "commit", "discard" or ""
+	Settlement *model.Settlement // to end the lock with, after the checkpoint; nil: the worker keeps it
 	Report     *Report
 
 	nextHead *broker.JournalHead // see predictHead
@@ -45,12 +46,12 @@ type taskRound struct {
 	authorize func(queue string) error
 	reply     *TaskReply
 
-	behind    bool               // the function has not answered all outcomes
-	hurried   int                // a step whose backoff is over early
-	stepEnded bool               // the reply's result is accepted
-	effects   []broker.Effect    // of that step
-	rollback  *broker.Settlement // of that step, for the message if nothing else is to run
-	ending    *broker.Settlement // not a commit
+	behind    bool              // the function has not answered all outcomes
+	hurried   int               // a step whose backoff is over early
+	stepEnded bool              // the reply's result is accepted
+	effects   []model.Effect    // of that step
+	rollback  *model.Settlement // of that step, for the message if nothing else is to run
+	ending    *model.Settlement // not a commit
 }
 
 func (e *Engine) newRound(l *Lease, reply *TaskReply) *taskRound {
@@ -77,7 +78,7 @@ func (t *taskRound) message() *broker.Message { return &t.Unit.Messages[0] }
 func (e *Engine) Task(ctx context.Context, l Lease, parallel int) (Round, error) {
 	t := e.newRound(&l, &TaskReply{Parallel: parallel})
 	m := t.message()
-	if m.Properties[broker.PropertyRedisFull] != "" {
+	if m.Properties[model.PropertyRedisFull] != "" {
 		return Round{Task: Task{Done: true}, Settlement: new(t.awaitRoom())}, nil
 	}
 	if m.Journal != nil {
@@ -121,8 +122,8 @@ func (t *taskRound) resume(gotResult bool) {
 	parkedBy := j.ParkedBy()
 	hasOtherCause := len(t.mail) > 0 || (j.Retries.InterruptAt != 0 && j.Retries.InterruptAt <= t.seen)
 	switch {
-	case gotResult && parkedBy != nil && parkedBy.ParkReason() == broker.ReasonInvalidResult: // a parallel step needs its result too
-	case m.ResubmitCount > 0 && m.DeliveryCount+m.Postponements() == 0:
+	case gotResult && parkedBy != nil && parkedBy.ParkReason() == model.ReasonInvalidResult: // a parallel step needs its result too
+	case m.ResubmitCount > 0 && m.DeliveryCount+model.Postponements(m) == 0:
 		if j.Worker.MismatchSince = 0; len(j.Failures) > 0 {
 			j.Add(journal.Entry{Kind: journal.KindRetried, At: t.now()})
 		}
@@ -213,7 +214,7 @@ func (t *taskRound) addNews(before int64) bool {
 		wait.At = t.now()
 		j.Add(wait)
 	}
-	isUnrecorded := func(m broker.JobMail) bool { return broker.JobStatus(m.Kind).Done() && j.Children[m.ID] != 0 }
+	isUnrecorded := func(m model.JobMail) bool { return broker.JobStatus(m.Kind).Done() && j.Children[m.ID] != 0 }
 	if i := slices.IndexFunc(t.mail, isUnrecorded); i >= 0 {
 		t.mail = t.mail[:i]
 	}

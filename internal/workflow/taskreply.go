@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
@@ -60,7 +61,7 @@ func (f *TaskFailure) check(ownKinds ...string) error {
 	if f.Kind == failedPostponed {
 		f.Message = cmp.Or(f.Message, "it asked to be postponed")
 	}
-	f.Message, f.Reason = english.FirstRunes(f.Message, broker.MaxErrorText), english.FirstRunes(f.Reason, broker.MaxAttemptText)
+	f.Message, f.Reason = english.FirstRunes(f.Message, model.MaxErrorText), english.FirstRunes(f.Reason, model.MaxAttemptText)
 	return nil
 }
 
@@ -121,7 +122,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 		if len(made.Options) > 0 {
 			var err error
 			if call.options, err = parseOptions(made.Options); err != nil {
-				return call.breakRule(broker.ReasonInvalidWorkflow, "%s has invalid options: %v", &e, err)
+				return call.breakRule(model.ReasonInvalidWorkflow, "%s has invalid options: %v", &e, err)
 			}
 		}
 		if i == 0 || made.After != t.reply.Calls[i-1].After {
@@ -131,11 +132,11 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 			j.AddSignals(t.mail) // an Error may have come during the last step. addNews takes the children
 		}
 		if e.Kind == journal.KindThrow {
-			j.thrown, e.Data = broker.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, broker.MaxReasonChars))
+			j.thrown, e.Data = model.BoundCause(made.Cause), []byte(english.FirstRunes(made.Data, model.MaxReasonChars))
 			t.report.Stack = StackIn(made.Cause)
 		}
 		if e.Kind == journal.KindChild { // also if the function ends at once, which sends it a cancel
-			call.options.Fingerprint = english.FirstRunes(made.Cause, broker.MaxIDChars)
+			call.options.Fingerprint = english.FirstRunes(made.Cause, model.MaxIDChars)
 			if err := t.authorize(made.Queue); err != nil {
 				return err
 			}
@@ -145,7 +146,7 @@ func (t *taskRound) takeCalls(ctx context.Context) error {
 		}
 	}
 	if err := t.checkCommands(ctx); isPermanent(err) {
-		return &brokenRule{broker.ReasonInvalidWorkflow, err.Error()}
+		return &brokenRule{model.ReasonInvalidWorkflow, err.Error()}
 	} else if err != nil {
 		return asRejection(err)
 	}
@@ -187,7 +188,7 @@ func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 			}
 		}
 		if err != nil { // new code may have changed the option of a recorded step
-			r.Failure = &TaskFailure{Kind: failedDead, Reason: broker.ReasonInvalidWorkflow, Message: err.Error()}
+			r.Failure = &TaskFailure{Kind: failedDead, Reason: model.ReasonInvalidWorkflow, Message: err.Error()}
 		}
 		t.recordFailure(r, own)
 		return nil
@@ -211,8 +212,8 @@ func (t *taskRound) takeResult(ctx context.Context, r *TaskResult) (err error) {
 	return nil
 }
 
-func (t *taskRound) checkEffects(ctx context.Context, given []TaskEffect) ([]broker.Effect, error) {
-	var effects []broker.Effect
+func (t *taskRound) checkEffects(ctx context.Context, given []TaskEffect) ([]model.Effect, error) {
+	var effects []model.Effect
 	size := 0
 	for i := range given {
 		if size += len(given[i].Message) + len(given[i].Data); i == maxEffects || size > maxEffectBytes {
@@ -233,17 +234,17 @@ func (t *taskRound) checkEffects(ctx context.Context, given []TaskEffect) ([]bro
 	return effects, nil
 }
 
-func (given *TaskEffect) effect() (e broker.Effect, err error) {
+func (given *TaskEffect) effect() (e model.Effect, err error) {
 	switch e.Queue = given.Queue; given.Kind {
 	case "send":
-		e.Kind = broker.EffectSendTo
+		e.Kind = model.EffectSendTo
 		if e.Message, err = new(api.MessageInput).Parse(given.Message); err == nil && !e.Message.At.IsZero() {
 			err = broker.ErrInvalid.With("a step cannot send with a scheduled time; use a delay")
 		}
 	case "signal":
-		e.Kind, e.Text, e.Message = broker.EffectSignal, given.Name, broker.Outgoing{MessageID: given.ID, Body: []byte(given.Data)}
+		e.Kind, e.Text, e.Message = model.EffectSignal, given.Name, broker.Outgoing{MessageID: given.ID, Body: []byte(given.Data)}
 	case "cancel":
-		e.Kind, e.Message.MessageID = broker.EffectCancelJob, given.ID
+		e.Kind, e.Message.MessageID = model.EffectCancelJob, given.ID
 	default:
 		err = broker.ErrInvalid.With("an effect is a send, a signal or a cancel")
 	}

@@ -8,22 +8,23 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
 // storedJob keeps what the rounds of one job commit.
 type storedJob struct {
 	Store // nil: the job has no relatives
-	broker.JournalPart
+	model.JournalPart
 }
 
 func (s *storedJob) QueueClock(context.Context, string) (time.Time, error) { return s.Now, nil }
 
-func (s *storedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: s.JournalHead, LastReason: s.LastReason, Read: s.Read[min(first, len(s.Read)):]}, nil
+func (s *storedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (model.JournalPart, error) {
+	return model.JournalPart{JournalHead: s.JournalHead, LastReason: s.LastReason, Read: s.Read[min(first, len(s.Read)):]}, nil
 }
 
-func (s *storedJob) apply(effects []broker.Effect) {
+func (s *storedJob) apply(effects []model.Effect) {
 	for _, e := range effects {
 		if c := e.Journal; c != nil {
 			if s.Position, s.Digest, s.Pages = c.Position, c.Digest, c.Pages; c.Page != nil {
@@ -34,8 +35,8 @@ func (s *storedJob) apply(effects []broker.Effect) {
 }
 
 func TestTheStepsOfAJobThatKeepsKillingItsWorkerRunInTurn(t *testing.T) {
-	job, unit := new(storedJob), &broker.Unit{Messages: []broker.Message{{MessageID: "j", JobUID: "1"}}}
-	job.Now, job.LastReason = time.UnixMilli(1_800_000_000_000), broker.ReasonLeaseLost
+	job, unit := new(storedJob), &model.Unit{Messages: []broker.Message{{MessageID: "j", JobUID: "1"}}}
+	job.Now, job.LastReason = time.UnixMilli(1_800_000_000_000), model.ReasonLeaseLost
 	engine, lease := &Engine{Store: job}, Lease{Settings: &broker.QueueSettings{MaxDelivery: 10}, Unit: unit, Now: job.Now}
 	round, _ := engine.Task(t.Context(), lease, 10)
 	job.apply(round.Checkpoint)
@@ -60,11 +61,11 @@ func FuzzTaskReply(f *testing.F) {
 	f.Add(calls + result + `"effects":[{"kind":"send","queue":"q","message":{"body":"x"}}]},"failure":{"kind":"mismatch"}}`)
 	f.Add(`{"calls":[{"kind":"signal","name":"s"},{"kind":"child","name":"c","queue":"q"}],"lost":[1]}` + "\n" + `{"calls":[{"kind":"restart"}]}`)
 	f.Fuzz(func(t *testing.T, lines string) {
-		job, unit := new(storedJob), &broker.Unit{Messages: []broker.Message{{MessageID: "j", JobUID: "1"}}}
+		job, unit := new(storedJob), &model.Unit{Messages: []broker.Message{{MessageID: "j", JobUID: "1"}}}
 		job.Now = time.UnixMilli(1_800_000_000_000)
 		engine, lease := &Engine{Store: job}, Lease{
 			Settings: &broker.QueueSettings{MaxDelivery: 2}, Unit: unit, Now: job.Now,
-			Check: func(context.Context, *broker.Effect) error { return nil }, Authorize: func(string) error { return nil },
+			Check: func(context.Context, *model.Effect) error { return nil }, Authorize: func(string) error { return nil },
 		}
 		round, _ := engine.Task(t.Context(), lease, 2)
 		job.apply(round.Checkpoint)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -37,7 +38,7 @@ func (t *taskRound) isPaused() bool { return t.message().Properties[pausedProper
 // hasOldCounts reports whether the message has failures or retries that the next step must not inherit.
 func (t *taskRound) hasOldCounts() bool {
 	m := t.message()
-	return m.DeliveryCount > 0 || m.Postponements() > 0 || m.ResubmitCount > 0
+	return m.DeliveryCount > 0 || model.Postponements(m) > 0 || m.ResubmitCount > 0
 }
 
 func (j *liveJournal) nextPageEndsTurn() bool { return (j.Pages+1)%stepsInARow == 0 }
@@ -138,7 +139,7 @@ func (t *taskRound) schedule(behind, yields bool, otherWork int64) (wake int64, 
 		if otherWork != journal.AtOnce {
 			t.ending.Pause *= time.Duration(max(retryAt-t.now(), 1))
 			j.Retries = journal.Retries{Interruptible: true, InterruptAt: otherWork}
-		} else if t.ending.Verdict == broker.VerdictRollback {
+		} else if t.ending.Verdict == model.VerdictRollback {
 			t.ending.Pause = 0
 		}
 	case behind && !yields:
@@ -177,9 +178,9 @@ func (t *taskRound) beginSteps() {
 }
 
 // park leaves the last failure to the queue's own rules if they have counted all of them.
-func (t *taskRound) park(failure *journal.Entry) *broker.Settlement {
+func (t *taskRound) park(failure *journal.Entry) *model.Settlement {
 	isOwn := t.rollback != nil && t.reply.Result.Call == failure.Command
-	if isOwn && !t.rollback.HasOwnLimit && failure.ParkReason() == broker.ReasonMaxDeliveryCount {
+	if isOwn && !t.rollback.HasOwnLimit && failure.ParkReason() == model.ReasonMaxDeliveryCount {
 		return t.rollback
 	}
 	s := t.deadLetter(&brokenRule{failure.ParkReason(), fmt.Sprintf("%s: %s", t.journal.Command(failure.Command), failure.Data)})
@@ -190,8 +191,8 @@ func (t *taskRound) park(failure *journal.Entry) *broker.Settlement {
 }
 
 // settleFailure ends a delivery whose function has failed outside its steps.
-func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
-	s := broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: f.Message, Pause: t.delay(f)}
+func (t *taskRound) settleFailure(f *TaskFailure) *model.Settlement {
+	s := model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, FailText: f.Message, Pause: t.delay(f)}
 	switch place := t.call().place(); f.Kind {
 	case failedPostponed:
 		s.IsSnooze = s.Pause > 0
@@ -202,19 +203,19 @@ func (t *taskRound) settleFailure(f *TaskFailure) *broker.Settlement {
 		s = t.deadLetter(&brokenRule{f.Reason, f.Message})
 		t.setProperties(&s, f.Properties)
 	case failedInvalid:
-		s = t.deadLetter(&brokenRule{cmp.Or(f.Reason, broker.ReasonInvalidWorkflow), place + ": " + f.Message})
+		s = t.deadLetter(&brokenRule{cmp.Or(f.Reason, model.ReasonInvalidWorkflow), place + ": " + f.Message})
 	default:
-		s.Verdict, s.FailReason, s.FailText = broker.VerdictRollback, broker.ReasonHandlerError, "outside a step, "+place+": "+f.Message
+		s.Verdict, s.FailReason, s.FailText = model.VerdictRollback, model.ReasonHandlerError, "outside a step, "+place+": "+f.Message
 	}
-	s.Cause, s.Stack = broker.BoundCause(f.Cause), StackIn(f.Cause)
+	s.Cause, s.Stack = model.BoundCause(f.Cause), StackIn(f.Cause)
 	return &s
 }
 
 // settleMismatch leaves the job to workers with other code, as during a rolling deploy, until the grace period is over.
-func (t *taskRound) settleMismatch(f *TaskFailure) broker.Settlement {
+func (t *taskRound) settleMismatch(f *TaskFailure) model.Settlement {
 	broken := brokenRule{f.Reason, f.Message}
 	if f.Reason == "" {
-		broken = brokenRule{broker.ReasonJournalMismatch, f.Message + mismatchRemedy(t.journal)}
+		broken = brokenRule{model.ReasonJournalMismatch, f.Message + mismatchRemedy(t.journal)}
 	}
 	state, grace := &t.journal.Worker, t.delay(f)
 	if grace < 0 {
@@ -226,7 +227,7 @@ func (t *taskRound) settleMismatch(f *TaskFailure) broker.Settlement {
 		return t.deadLetter(&broken)
 	}
 	pause := min(200*time.Millisecond+rand.N(time.Second+max(waited, 0)/10), grace-waited)
-	return broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broken.reason, FailText: broken.text, Pause: pause}
+	return model.Settlement{Verdict: model.VerdictPostpone, FailReason: broken.reason, FailText: broken.text, Pause: pause}
 }
 
 // task describes the journal, as sealed, to the worker that sent the reply.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -36,25 +37,25 @@ const maxSampledChildren = 8
 
 // Trial judges the jobs of a canary and of the stable version.
 type Trial struct {
-	Number int64     // as broker.Deployment.Trial
+	Number int64     // as model.Deployment.Trial
 	Canary string    // its digest
 	Began  time.Time // by the broker's clock
 	// Count adds to the tally of a version, and to the number of its jobs that are Waiting. Each change may be negative.
-	Count func(digest string, change broker.Tally, waiting int64)
+	Count func(digest string, change model.Tally, waiting int64)
 	// Pause is told of a service whose queue a request of the canary has turned OFF.
 	Pause func(service string)
 }
 
-func (s Standing) counts() (tally broker.Tally, waiting int64) {
+func (s Standing) counts() (tally model.Tally, waiting int64) {
 	switch s {
 	case Undecided:
-		return broker.Tally{}, 0
+		return model.Tally{}, 0
 	case Succeeded:
-		return broker.Tally{Units: 1}, 0
+		return model.Tally{Units: 1}, 0
 	case Waiting:
-		return broker.Tally{Units: 1}, 1
+		return model.Tally{Units: 1}, 1
 	}
-	return broker.Tally{Units: 1, Failed: 1}, 0
+	return model.Tally{Units: 1, Failed: 1}, 0
 }
 
 // Move counts that one job of a version has changed its standing.
@@ -79,27 +80,27 @@ func (t *Trial) committedStanding(m *broker.Message, digest string) (standing St
 	return standing, isMarked && !isFinal
 }
 
-func isRetry(m *broker.Message) bool { return m.DeliveryCount+m.Postponements() > 0 }
+func isRetry(m *broker.Message) bool { return m.DeliveryCount+model.Postponements(m) > 0 }
 
 func areAllCrashes(attempts []broker.Attempt) bool {
 	isOwnFailure := func(a broker.Attempt) bool {
-		return a.Outcome != broker.ReasonHostCrash && a.Outcome != broker.ReasonLeaseLost
+		return a.Outcome != model.ReasonHostCrash && a.Outcome != model.ReasonLeaseLost
 	}
 	return len(attempts) > 0 && !slices.ContainsFunc(attempts, isOwnFailure)
 }
 
 // Settled counts an attempt at a job by what the broker made of it. report is nil unless a workflow ran.
-func (t *Trial) Settled(digest string, s *broker.Settlement, consequence broker.Consequence, report *Report) {
+func (t *Trial) Settled(digest string, s *model.Settlement, consequence model.Consequence, report *Report) {
 	m := &s.Unit.Messages[0]
 	from, counts := t.committedStanding(m, digest)
-	if !counts || consequence == broker.Released || consequence == broker.Lost {
+	if !counts || consequence == model.Released || consequence == model.Lost {
 		return
 	}
 	if hasOnlyCrashed := report != nil && report.hasOnlyCrashed; isRetry(m) && !hasOnlyCrashed {
 		from = Retrying
 	}
 	switch {
-	case consequence != broker.Committed || broker.Buries(s):
+	case consequence != model.Committed || model.Buries(s):
 		t.Move(digest, from, Retrying)
 	case report != nil:
 		t.Move(digest, from, report.standing)

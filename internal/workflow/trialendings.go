@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 	"parley/internal/workflow/journal"
 )
@@ -20,7 +21,7 @@ const (
 )
 
 // HasOnlyErrors reports whether all messages of u are Errors. To handle those is no success in a trial.
-func HasOnlyErrors(u *broker.Unit) bool {
+func HasOnlyErrors(u *model.Unit) bool {
 	for i := range u.Messages {
 		if u.Messages[i].Kind != broker.KindError {
 			return false
@@ -30,7 +31,7 @@ func HasOnlyErrors(u *broker.Unit) bool {
 }
 
 // FarFailure finds the first Error of u that says that the far side has failed. handle is "" without one.
-func FarFailure(u *broker.Unit) (handle, text string) {
+func FarFailure(u *model.Unit) (handle, text string) {
 	for i := range u.Messages {
 		m := &u.Messages[i]
 		if m.Kind != broker.KindError || m.Dead != nil {
@@ -47,9 +48,9 @@ func FarFailure(u *broker.Unit) (handle, text string) {
 
 // CountFarFailure counts a failure of the far side against the version that has handled its Error. A conversation stays on one version, so
 // that one has served it, unless it began before the trial. s is of a first attempt, and is not yet settled.
-func (e *Engine) CountFarFailure(ctx context.Context, t *Trial, digest string, s *broker.Settlement) {
+func (e *Engine) CountFarFailure(ctx context.Context, t *Trial, digest string, s *model.Settlement) {
 	handle, _ := FarFailure(s.Unit)
-	hasFailedItself := s.Verdict != broker.VerdictCommit || broker.Buries(s) || broker.DialogError(s) != nil
+	hasFailedItself := s.Verdict != model.VerdictCommit || model.Buries(s) || model.DialogError(s) != nil
 	if handle == "" || hasFailedItself {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/internal/workflow/journal"
 )
@@ -92,11 +93,11 @@ func (d *delivery) requestStanding(ctx context.Context, dialog *journal.Dialog) 
 // PoisonTracer finds the job whose request has turned a service's queue OFF.
 type PoisonTracer interface {
 	JobStore
-	broker.DialogInspector
-	broker.Peeker
+	model.DialogInspector
+	model.Peeker
 	// ServiceStatus returns the queue of a service, and its status.
 	ServiceStatus(ctx context.Context, service string) (queue string, status broker.QueueStatus, last int64, err error)
-	// Queue is as in broker.QueueAdmin.
+	// Queue is as in model.QueueAdmin.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 }
 
@@ -107,7 +108,7 @@ func poisonSender(ctx context.Context, store PoisonTracer, service string) broke
 		return broker.Job{}
 	}
 	info, err := store.Queue(ctx, queue)
-	if err != nil || info.Disabled == nil || info.Disabled.Reason != broker.DisabledByPoison {
+	if err != nil || info.Disabled == nil || info.Disabled.Reason != model.DisabledByPoison {
 		return broker.Job{}
 	}
 	found, err := store.Peek(ctx, queue, info.Disabled.SequenceNumber, 1)
@@ -123,14 +124,14 @@ func poisonSender(ctx context.Context, store PoisonTracer, service string) broke
 }
 
 // ForgetRepairedService clears counts.StoppedService unless a request of the canary still keeps that service's queue OFF.
-func ForgetRepairedService(ctx context.Context, store PoisonTracer, counts *broker.Trial, canary string) {
+func ForgetRepairedService(ctx context.Context, store PoisonTracer, counts *model.Trial, canary string) {
 	if counts.StoppedService != "" && poisonSender(ctx, store, counts.StoppedService).Version != canary {
 		counts.StoppedService = ""
 	}
 }
 
 // UnhandledBy returns a service that is known to have yet to handle a request of the workflow, or "".
-func UnhandledBy(ctx context.Context, store broker.DialogInspector, j *journal.Journal) string {
+func UnhandledBy(ctx context.Context, store model.DialogInspector, j *journal.Journal) string {
 	for _, dialog := range unansweredDialogs(j) {
 		sides, err := store.InspectDialog(ctx, dialog.ID, 0)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -68,10 +69,10 @@ func (d *delivery) tryCurrentVersion(ctx context.Context) error {
 			return nil
 		case len(j.heldBy) > 0:
 			d.warn("a workflow keeps its version until its children have ended, because the deployed one would start them with another type or input",
-				"version", broker.ShortDigest(d.digest), "children", len(j.heldBy))
+				"version", model.ShortDigest(d.digest), "children", len(j.heldBy))
 		case parentHasMoved || withdrawn && len(j.Children) > 0:
 			d.warn("a workflow cannot move to the deployed version, so it keeps its own, while its parent or a running child may have moved",
-				"version", broker.ShortDigest(d.digest))
+				"version", model.ShortDigest(d.digest))
 		}
 		j.mismatch = current
 	}
@@ -87,7 +88,7 @@ func (d *delivery) mayMoveTo(ctx context.Context, digest string) (bool, error) {
 			return false, err
 		}
 	}
-	changed, mismatch := replayStarts(j.Journal, d.Queue, func(call *Call) broker.Settlement {
+	changed, mismatch := replayStarts(j.Journal, d.Queue, func(call *Call) model.Settlement {
 		s, _ := d.Code.Run(ctx, digest, call)
 		return s
 	})
@@ -138,5 +139,5 @@ func (d *delivery) wouldAnyFollow(ctx context.Context, commands []int) (bool, er
 // wasEvicted tells whether the child of command n has no record because it has ended, and not because its start is still to come.
 func (d *delivery) wasEvicted(n int) bool {
 	id := d.journal.ChildID(n)
-	return slices.ContainsFunc(d.mail, func(m broker.JobMail) bool { return m.ID == id && m.Kind != broker.MailRejected })
+	return slices.ContainsFunc(d.mail, func(m model.JobMail) bool { return m.ID == id && m.Kind != model.MailRejected })
 }

@@ -21,6 +21,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
@@ -84,7 +85,7 @@ func run(t *testing.T, p *guest.Plugin, messageType, body string) host.Result {
 	m := broker.Message{Kind: broker.KindApp, Type: messageType, Body: []byte(body), Properties: map[string]string{"Baggage": "customer=c-1"}}
 	db := &spantext.Database{}
 	res := p.Run(t.Context(), &host.Invocation{
-		Queue: "orders", Unit: &broker.Unit{Messages: []broker.Message{m}}, Attempt: 1, Now: time.Now, SQL: db,
+		Queue: "orders", Unit: &model.Unit{Messages: []broker.Message{m}}, Attempt: 1, Now: time.Now, SQL: db,
 		Trace: host.Traceparent("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00"),
 	})
 	res.Statements = db.Statements

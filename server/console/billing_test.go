@@ -8,10 +8,10 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 func TestAPluginsPageHasItsPlanUsageAndTestRuns(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAPluginsPageHasItsPlanUsageAndTestRuns(t *testing.T) {
 	s.ok(err)
 	_, err = s.admin.SetPluginValues(s.ctx, api.PluginValuesRequest{Plugin: "t-a", Plan: new("free")})
 	s.ok(err)
-	s.ok(store.Activity().AddUsage(s.ctx, "w", 1, []broker.PluginUsage{{Plugin: "t-a", Attempts: 731}}))
+	s.ok(store.Activity().AddUsage(s.ctx, "w", 1, []model.PluginUsage{{Plugin: "t-a", Attempts: 731}}))
 	s.admin.LoadForTest = func(ctx context.Context, _, _ string, run func(*admin.TestVersion) error) error {
 		const commits = "\x00asm\x01\x00\x00\x00\x01\x05\x01\x60\x00\x01\x7f\x03\x02\x01\x00\x05\x03\x01\x00\x01" +
 			"\x07\x1a\x02\x06memory\x02\x00\x0dparley_handle\x00\x00\x0a\x06\x01\x04\x00\x41\x00\x0b"

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/server/console/internal/view"
 )
 
@@ -37,7 +38,7 @@ func TestTwoDeadLettersWithOneIDEachHaveTheirEnding(t *testing.T) {
 	for _, reason := range []string{"First", "Second"} {
 		seq := s.deadLetter("orders", api.Outgoing{MessageID: "m"}, reason, "bad")
 		s.ok(s.broker.KeepSteps(s.ctx, []broker.Step{{
-			Kind: broker.StepAttempt, At: time.Now(), Queue: "orders", MessageID: "m", Number: seq, Attempt: 1, Outcome: "dead_lettered",
+			Kind: model.StepAttempt, At: time.Now(), Queue: "orders", MessageID: "m", Number: seq, Attempt: 1, Outcome: "dead_lettered",
 		}}))
 	}
 	s.login(api.RoleRead).get("trace?id=m").want(http.StatusOK, "dead First: bad", "dead Second: bad").lacks("purged")
@@ -46,7 +47,7 @@ func TestTwoDeadLettersWithOneIDEachHaveTheirEnding(t *testing.T) {
 func TestAFloodOfOneErrorHidesNoOtherCause(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "orders")
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "orders", Plugin: "shop"}}}, time.Hour))
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "orders", Plugin: "shop"}}}, time.Hour))
 	for i := range 31 {
 		f := api.PluginFailure{Time: api.Time(time.Unix(int64(i+1), 0)), Plugin: "shop", Reason: "Trap", Text: fmt.Sprint("no stock of part ", i)}
 		f.Queue = "orders"
@@ -80,7 +81,7 @@ func TestCustomersAreSelectedByAPatternAndTheIdleOnesShareANode(t *testing.T) {
 	b.get("jobs/bulk?do=retry&queue=t-1*").want(http.StatusOK, "Retry 2 jobs")
 	s.login(api.RoleRead, "t-19").get("jobs/search?queue=t-*").want(http.StatusOK, "t-19").lacks("t-29")
 	for _, queue := range []string{"t-19", "t-29"} {
-		s.ok(s.broker.KeepSteps(s.ctx, []broker.Step{{Kind: broker.StepAttempt, At: time.Now(), Queue: queue, MessageID: "of-" + queue, Attempt: 1, Reason: "Trap"}}))
+		s.ok(s.broker.KeepSteps(s.ctx, []broker.Step{{Kind: model.StepAttempt, At: time.Now(), Queue: queue, MessageID: "of-" + queue, Attempt: 1, Reason: "Trap"}}))
 	}
 	b.get("trace?queue=t-1*").want(http.StatusOK, "of-t-19").lacks("of-t-29")
 	if _, _, err := s.admin.StartBulkAction(s.ctx, api.BulkRequest{Queue: "*", Jobs: &api.BulkJobsRequest{Action: "cancel"}}); broker.KindOf(err) != broker.ErrorInvalid {
@@ -99,8 +100,8 @@ func TestTheArchiveOpensByTheConversationsID(t *testing.T) {
 	near, far := s.converse("a claim")
 	store, b := s.admin.Client().Broker(), s.login(api.RoleRead)
 	for _, side := range []string{near, far} { // the target's side comes first, once it is there
-		s.ok(store.End(s.ctx, side, broker.Ending{}, 0))
-		b.get("archive/conversation?queue=claims&handle="+broker.ConversationID(near)).want(http.StatusOK, side)
+		s.ok(store.End(s.ctx, side, model.Ending{}, 0))
+		b.get("archive/conversation?queue=claims&handle="+model.ConversationID(near)).want(http.StatusOK, side)
 	}
 }
 

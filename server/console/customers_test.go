@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 const smallestModule = "\x00asm\x01\x00\x00\x00\x01\x05\x01\x60\x00\x01\x7f\x03\x02\x01\x00\x05\x03\x01\x00\x01" +
@@ -28,12 +29,12 @@ func withCustomers(t *testing.T) *site {
 	s.ok(err)
 	_, err = s.admin.Apply(s.ctx, plan)
 	s.ok(err)
-	host := broker.HostReport{Name: "web1"}
+	host := model.HostReport{Name: "web1"}
 	for i := range 60 {
 		name := fmt.Sprintf("t-%02d", i)
 		_, err := s.admin.DeployPlugin(s.ctx, api.DeployRequest{Plugin: name, Module: []byte(smallestModule)}, nil)
 		s.ok(err)
-		host.Monitors = append(host.Monitors, broker.MonitorReport{Queue: name, Plugin: name, Stamp: "s", Digest: strings.Repeat("e", 64), Committed: 2})
+		host.Monitors = append(host.Monitors, model.MonitorReport{Queue: name, Plugin: name, Stamp: "s", Digest: strings.Repeat("e", 64), Committed: 2})
 		for n := 0; i%10 == 9 && n < i/10+1; n++ {
 			s.deadLetter(name, api.Outgoing{}, "Bug", "of "+name)
 		}
@@ -63,7 +64,7 @@ func TestWhatTheSystemDoesToManyCustomersIsOneOfItsBanners(t *testing.T) {
 	t.Parallel()
 	s := withCustomers(t)
 	for i := range 8 {
-		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web1", Removed: []string{fmt.Sprint("t-0", 9-i)}}, time.Hour))
+		s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "web1", Removed: []string{fmt.Sprint("t-0", 9-i)}}, time.Hour))
 		_, err := s.admin.Client().Send(s.ctx, fmt.Sprint("t-0", 9-i), api.Outgoing{})
 		s.ok(err)
 	}
@@ -102,13 +103,13 @@ func TestARepeatedErrorIsOneRowOfTheTraces(t *testing.T) {
 	s := withQueues(t, "noisy", "quiet")
 	failure := func(queue string, n int, text string) broker.Step {
 		at := time.Now().Add(time.Duration(n-200) * time.Second)
-		return broker.Step{Kind: broker.StepAttempt, At: at, Queue: queue, MessageID: fmt.Sprint("m", n), Number: int64(n), Attempt: 1, Reason: "HandlerError", Text: text}
+		return broker.Step{Kind: model.StepAttempt, At: at, Queue: queue, MessageID: fmt.Sprint("m", n), Number: int64(n), Attempt: 1, Reason: "HandlerError", Text: text}
 	}
 	steps := []broker.Step{failure("quiet", 1, "the card has expired"), failure("noisy", 2, "out of stock")}
 	for n := 10; n < 160; n++ {
 		steps = append(steps, failure("noisy", n, fmt.Sprint("no order ", n)))
 	}
-	recovered := broker.Step{Kind: broker.StepAttempt, At: time.Now(), Queue: "quiet", MessageID: "m1", Number: 1, Attempt: 2, Outcome: "committed"}
+	recovered := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "quiet", MessageID: "m1", Number: 1, Attempt: 2, Outcome: "committed"}
 	s.ok(s.broker.KeepSteps(s.ctx, append(steps, recovered)))
 	b := s.login(api.RoleRead)
 	page := b.get("trace").want(200, "the card has expired", "attempt 2", "committed", "out of stock", "no order 159", "at least 150 times").lacks("no order 158")
@@ -118,7 +119,7 @@ func TestARepeatedErrorIsOneRowOfTheTraces(t *testing.T) {
 func TestAPluginThatNoHostHasLoadedShowsNoCountOfAttempts(t *testing.T) {
 	t.Parallel()
 	s := withCustomers(t)
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web1", Removed: []string{"t-59"}}, time.Hour))
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "web1", Removed: []string{"t-59"}}, time.Hour))
 	s.handler.invalidate()
 	b := s.login(api.RoleRead)
 	b.get("plugins?q=t-59").want(200, "not loaded")
@@ -128,8 +129,8 @@ func TestAPluginThatNoHostHasLoadedShowsNoCountOfAttempts(t *testing.T) {
 func TestAHostShowsAQueueAsOffOnlyWhileItIs(t *testing.T) {
 	t.Parallel()
 	s := withCustomers(t)
-	monitors := []broker.MonitorReport{{Queue: "t-01", Plugin: "t-01", Off: true}, {Queue: "t-55", Plugin: "t-55", Off: true}}
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "web2", Monitors: monitors}, time.Hour))
+	monitors := []model.MonitorReport{{Queue: "t-01", Plugin: "t-01", Off: true}, {Queue: "t-55", Plugin: "t-55", Off: true}}
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "web2", Monitors: monitors}, time.Hour))
 	s.handler.invalidate()
 	b := s.login(api.RoleRead)
 	b.get("hosts?q=t-55").want(200, "queue off")

@@ -16,8 +16,8 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -40,11 +40,11 @@ type site struct {
 // brokerOfSite is what the tests use to set up states that no use case creates.
 type brokerOfSite interface {
 	PublishHostSettings(ctx context.Context, host, text string, ttl time.Duration) error
-	broker.EntityAdmin
-	broker.Hosts
-	broker.Deployments
-	broker.Trail
-	ReportDatabase(context.Context, broker.DatabaseReport) error
+	model.EntityAdmin
+	model.Hosts
+	model.Deployments
+	model.Trail
+	ReportDatabase(context.Context, model.DatabaseReport) error
 }
 
 // newSite uses the embedded server if redisURL is empty.

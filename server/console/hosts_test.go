@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 )
 
 func TestPagesNameTheHostThatDiffers(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "q")
 	for host, grant := range map[string]string{"one": "queue_peek", "two": ""} {
-		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: host, Monitors: []broker.MonitorReport{{Queue: "q", Plugin: "p", Capabilities: grant}}}, time.Hour))
+		s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: host, Monitors: []model.MonitorReport{{Queue: "q", Plugin: "p", Capabilities: grant}}}, time.Hour))
 	}
 	b := s.login(api.RoleRead)
 	b.get("plugin?name=p").want(200, "capability queue_peek is granted on one; absent on two") // the hosts have published no settings yet
@@ -34,7 +34,7 @@ func TestPagesNameTheHostThatDiffers(t *testing.T) {
 func TestTheHostsPageShowsAFailedReload(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "q")
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "one"}, time.Hour))
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "one"}, time.Hour))
 	s.ok(s.broker.PublishHostSettings(s.ctx, "one", `{"reload_failed": true}`, time.Hour))
 	s.login(api.RoleRead).get("hosts").want(200, "The last reload failed on one")
 }

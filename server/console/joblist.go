@@ -7,6 +7,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/server/console/internal/view"
 )
@@ -72,7 +73,7 @@ func (v *visit) listJobs(req api.JobSearchRequest) (list jobList, err error) {
 // countJobs adds up the jobs that Redis has on queues which the user may see, children included.
 func (v *visit) countJobs(queues ...string) ([]stateTab, error) {
 	tabs := []stateTab{{}}
-	for _, status := range broker.JobStatuses() {
+	for _, status := range model.JobStatuses() {
 		tabs = append(tabs, stateTab{State: string(status)})
 	}
 	for _, queue := range queues {
@@ -83,7 +84,7 @@ func (v *visit) countJobs(queues ...string) ([]stateTab, error) {
 		if err != nil {
 			return nil, err
 		}
-		for i, status := range broker.JobStatuses() {
+		for i, status := range model.JobStatuses() {
 			tabs[0].Count += page.Counts[status]
 			tabs[i+1].Count += page.Counts[status]
 		}

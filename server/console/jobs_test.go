@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // withJobQueue returns a site with the job queue reports and the plain queue plain.
@@ -42,15 +43,15 @@ func (s *site) runJob(queue, id, progress string) (complete func(result string))
 	_, err := s.admin.Client().StartJob(s.ctx, queue, api.Outgoing{MessageID: id})
 	s.ok(err)
 	b := s.admin.Client().Broker()
-	got, err := b.Receive(s.ctx, queue, broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := b.Receive(s.ctx, queue, model.ReceiveOptions{Max: 1, Top: 1})
 	s.ok(err)
-	answers, err := b.ReportJobs(s.ctx, queue, []broker.JobReport{{Token: got[0].Token, Progress: []byte(progress)}})
+	answers, err := b.ReportJobs(s.ctx, queue, []model.JobReport{{Token: got[0].Token, Progress: []byte(progress)}})
 	s.ok(err)
 	s.ok(answers[0])
 	return func(result string) {
 		s.t.Helper()
-		effects := []broker.Effect{{Kind: broker.EffectJobResult, Queue: queue, Value: []byte(result)}}
-		r, err := b.Settle(s.ctx, queue, got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: broker.VerdictCommit, Effects: effects})
+		effects := []model.Effect{{Kind: model.EffectJobResult, Queue: queue, Value: []byte(result)}}
+		r, err := b.Settle(s.ctx, queue, got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: model.VerdictCommit, Effects: effects})
 		s.ok(err)
 		s.ok(r.Err)
 	}
@@ -108,9 +109,9 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 	store := s.admin.Client().Broker()
 	for id, digits := range map[string]string{"of-good": "600d", "of-bad": "bad0"} {
 		s.startJob(api.Outgoing{MessageID: id})
-		got, err := store.Receive(s.ctx, "reports", broker.ReceiveOptions{Max: 1, Top: 1})
+		got, err := store.Receive(s.ctx, "reports", model.ReceiveOptions{Max: 1, Top: 1})
 		s.ok(err)
-		_, err = store.Settle(s.ctx, "reports", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Ran: &broker.Ran{Digest: strings.Repeat(digits, 16)}})
+		_, err = store.Settle(s.ctx, "reports", got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter, Ran: &model.Ran{Digest: strings.Repeat(digits, 16)}})
 		s.ok(err)
 	}
 	b := s.login(api.RoleOperate, "reports")
@@ -180,7 +181,7 @@ func TestJobDataStaysText(t *testing.T) {
 	s := withJobQueue(t)
 	b := s.login(api.RoleManage)
 	for id, result := range map[string]string{markup: markup, "binary": "\xff\x00<xss>", "large": strings.Repeat("<xss>", 256<<10/5)} {
-		s.runJob("reports", id, result[:min(len(result), broker.MaxJobProgress)])(result)
+		s.runJob("reports", id, result[:min(len(result), model.MaxJobProgress)])(result)
 		page := b.get(jobByID(id)).want(http.StatusOK, "Job "+id+" completed").lacks("<xss")
 		if got := b.get(page.target("Download")); got.body != result || got.Header.Get("Content-Type") != "application/octet-stream" {
 			t.Errorf("the result of %q is downloaded as %.40q, %s", id, got.body, got.Header.Get("Content-Type"))

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // searchBox returns the text of the search box as words or as a filter. It is a filter if it is a valid one, unless the user has
@@ -58,7 +59,7 @@ type jobSearchPage struct {
 }
 
 func searchJobs(v *visit) error {
-	p := jobSearchPage{Statuses: broker.JobStatuses(), IsAmbiguous: v.isAmbiguous()}
+	p := jobSearchPage{Statuses: model.JobStatuses(), IsAmbiguous: v.isAmbiguous()}
 	filter, err := v.jobFilter()
 	p.Words, _ = v.searchBox()
 	if p.Where = filter.Where; strings.Contains(p.Words, " =") {

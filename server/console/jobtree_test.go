@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -70,9 +71,9 @@ func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) 
 // checkRepairOfARequest has a workflow's request turn the queue warehouse OFF.
 func checkRepairOfARequest(s *site, b *browser, handle string) {
 	for range 5 {
-		got, err := s.admin.Client().Broker().Receive(s.ctx, "warehouse", broker.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
+		got, err := s.admin.Client().Broker().Receive(s.ctx, "warehouse", model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
 		s.ok(err)
-		_, err = s.admin.Client().Broker().Settle(s.ctx, "warehouse", got[0].Token, broker.Settlement{Verdict: broker.VerdictRollback})
+		_, err = s.admin.Client().Broker().Settle(s.ctx, "warehouse", got[0].Token, model.Settlement{Verdict: model.VerdictRollback})
 		s.ok(err)
 	}
 	page := b.get("queue?name=warehouse").want(http.StatusOK, "so the service can compensate", "cannot be resubmitted").lacks("End with error")

@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/server/console/internal/view"
 )
 
@@ -60,7 +61,7 @@ func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 // expectMessageID keeps a page that has been open for long from acting on a later message with the same number.
 func (v *visit) expectMessageID(seq int64) {
 	id, _ := url.QueryUnescape(v.Param("message_id")) // escaped once more, since a form would change its line ends
-	v.ctx = broker.WithMessageIDs(v.ctx, map[int64]string{seq: id})
+	v.ctx = model.WithMessageIDs(v.ctx, map[int64]string{seq: id})
 }
 
 func showMessage(v *visit) error {
@@ -100,8 +101,8 @@ func showMessage(v *visit) error {
 		return err
 	}
 	slices.Reverse(p.Outputs)
-	p.Group = broker.GroupOf(stored).ID
-	p.Resubmittable = stored.Dead != nil && stored.Dead.Raw == nil && stored.Dead.Reason != broker.ReasonEdited
+	p.Group = model.GroupOf(stored).ID
+	p.Resubmittable = stored.Dead != nil && stored.Dead.Raw == nil && stored.Dead.Reason != model.ReasonEdited
 	if p.Resubmittable && stored.Conversation != "" && stored.Dead.Target == "" {
 		endpoint, err := v.admin.Endpoint(v.ctx, stored.Conversation)
 		if err != nil && broker.KindOf(err) != broker.ErrorNotFound {
@@ -154,7 +155,7 @@ func whyNotEditable(m *broker.Message) string {
 		return "a message of a conversation cannot be edited"
 	case m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred:
 		return "a scheduled or deferred message cannot be edited"
-	case m.Dead != nil && m.Dead.Reason == broker.ReasonEdited:
+	case m.Dead != nil && m.Dead.Reason == model.ReasonEdited:
 		return "this message has already been edited and resubmitted"
 	case m.Dead != nil && (m.Dead.Raw != nil || m.Dead.Target != ""):
 		return "a malformed entry or a transfer dead letter cannot be edited"

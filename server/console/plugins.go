@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/server/console/internal/view"
 )
 
@@ -130,9 +131,9 @@ func (v *visit) finishRollout(result api.Rollout, err error) error {
 		return err
 	}
 	d := result.Deployed
-	text := fmt.Sprintf("Version %s is the stable version.", broker.ShortDigest(d.SHA256))
+	text := fmt.Sprintf("Version %s is the stable version.", model.ShortDigest(d.SHA256))
 	if d.Status == api.RolloutTrialEnded {
-		text = fmt.Sprintf("The trial has ended. Version %s handles all work.", broker.ShortDigest(d.SHA256))
+		text = fmt.Sprintf("The trial has ended. Version %s handles all work.", model.ShortDigest(d.SHA256))
 	}
 	if result.Incomplete != "" {
 		text += " Not every host has switched: see the tab of its hosts."

@@ -7,21 +7,21 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestPluginPagesExplainTheirFigures(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "q")
 	for _, host := range []string{"one", "two"} {
-		s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: host, Monitors: []broker.MonitorReport{
+		s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: host, Monitors: []model.MonitorReport{
 			{Queue: "q", Plugin: "p", Slots: 1, MaxReaders: 4}, {Queue: "gone", Plugin: "orphan"},
 		}}, time.Hour))
 	}
 	digest, err := s.broker.StoreModule(s.ctx, []byte("module"))
 	s.ok(err)
-	was := broker.Deployment{Plugin: "p"}
-	_, err = s.broker.ChangeDeployment(s.ctx, was, was.Deploy(broker.DeployedVersion{Digest: digest, Commit: "0123456789abcdef-dirty", Note: "Fix rounding", Release: "20270108-180709.123"}))
+	was := model.Deployment{Plugin: "p"}
+	_, err = s.broker.ChangeDeployment(s.ctx, was, was.Deploy(model.DeployedVersion{Digest: digest, Commit: "0123456789abcdef-dirty", Note: "Fix rounding", Release: "20270108-180709.123"}))
 	s.ok(err)
 	b := s.login(api.RoleManage)
 	b.get("plugins").want(200, "since each host began to serve the plugin", "does not exist; create it with parley apply")
@@ -32,14 +32,14 @@ func TestPluginPagesExplainTheirFigures(t *testing.T) {
 func TestThePluginPageBeginsWithItsVersionsAndGroupsItsErrors(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "q")
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "h", Monitors: []model.MonitorReport{
 		{Queue: "q", Plugin: "p", Capabilities: "queue_peek", Refused: "abcdef", Refusal: "it needs a grant"},
 	}}, time.Hour))
-	deployed := broker.Deployment{Plugin: "p"}
+	deployed := model.Deployment{Plugin: "p"}
 	for i := range 5 {
 		digest, err := s.broker.StoreModule(s.ctx, []byte{byte(i)})
 		s.ok(err)
-		deployed, err = s.broker.ChangeDeployment(s.ctx, deployed, deployed.Deploy(broker.DeployedVersion{Digest: digest, Note: fmt.Sprint("release ", i)}))
+		deployed, err = s.broker.ChangeDeployment(s.ctx, deployed, deployed.Deploy(model.DeployedVersion{Digest: digest, Note: fmt.Sprint("release ", i)}))
 		s.ok(err)
 	}
 	for i, text := range []string{"no stock", "order 1 timed out", "order 2 timed out", "order 3 timed out"} {

@@ -10,14 +10,15 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // parseProperties reads one property per line, in the syntax of parley send --prop: name=text, or name:=literal for other types.
 func parseProperties(m *api.Outgoing, text string) error {
 	number := 0
 	for line := range strings.SplitSeq(unixLines(text), "\n") {
-		if len(m.Properties) > 2*broker.MaxProperties { // closer to the limit, the broker counts exactly
-			return broker.ErrPropertyCount.With("the limit is %d properties; put them into the body", broker.MaxProperties)
+		if len(m.Properties) > 2*model.MaxProperties { // closer to the limit, the broker counts exactly
+			return broker.ErrPropertyCount.With("the limit is %d properties; put them into the body", model.MaxProperties)
 		}
 		if number++; strings.TrimSpace(line) == "" {
 			continue

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 )
 
 const wiredShop = `
@@ -34,7 +35,7 @@ func withWiredShop(t *testing.T) *site {
 	s.ok(err)
 	_, err = s.admin.Apply(s.ctx, plan)
 	s.ok(err)
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: "h", Monitors: []model.MonitorReport{
 		{Queue: "shop", Plugin: "worker", Capabilities: "clock\nqueue:shop\nqueue:mail-*\ntopic:news*\nservice:Warehouse"},
 		{Queue: "stock", Plugin: "free", Capabilities: "queue:*\nservice:*"},
 	}}, time.Hour))

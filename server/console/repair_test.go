@@ -15,6 +15,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -262,11 +263,11 @@ func TestAQueuePagesItsMessagesByState(t *testing.T) {
 func TestDatabaseTroubleIsFlagged(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "orders")
-	for _, r := range []broker.DatabaseReport{
+	for _, r := range []model.DatabaseReport{
 		{Name: "down", Error: "connection refused"},
 		{Name: "fine", PendingReceipts: 3, OutboxLag: time.Second},
 		{Name: "slow", OutboxLag: 5 * time.Minute},
-		{Name: "stuck", StuckRows: 30, Stuck: []broker.StuckRow{{ID: "17", Queue: "ordrs", Error: "there is no such queue"}}},
+		{Name: "stuck", StuckRows: 30, Stuck: []model.StuckRow{{ID: "17", Queue: "ordrs", Error: "there is no such queue"}}},
 	} {
 		s.ok(s.broker.ReportDatabase(s.ctx, r))
 	}
@@ -288,9 +289,9 @@ func TestADeadLetterShowsTheTraceOfItsLastAttempt(t *testing.T) {
 	b, attempt := s.admin.Client().Broker(), strings.Repeat("b", 32)
 	_, err := b.Send(s.ctx, "orders", api.Outgoing{Properties: map[string]string{"traceparent": "00-" + strings.Repeat("a", 32) + "-1111111111111111-00"}})
 	s.ok(err)
-	got, err := b.Receive(s.ctx, "orders", broker.ReceiveOptions{Max: 1})
+	got, err := b.Receive(s.ctx, "orders", model.ReceiveOptions{Max: 1})
 	s.ok(err)
-	_, err = b.Settle(s.ctx, "orders", got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad", Ran: &broker.Ran{TraceID: attempt}})
+	_, err = b.Settle(s.ctx, "orders", got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad", Ran: &model.Ran{TraceID: attempt}})
 	s.ok(err)
 	if page := s.login(api.RoleRead).get("message?seq=1&path=" + url.QueryEscape(broker.FormatDeadLetterPath("orders"))); !strings.Contains(page.body, ">"+attempt+"</a>") {
 		t.Errorf("the page lacks the trace id %s:\n%s", attempt, page.body)

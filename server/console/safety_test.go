@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -63,11 +64,11 @@ func (s *site) addShop(label string) shop {
 		s.ok(c.Abandon(s.ctx, got[0], label+"error"))
 	}
 
-	d := broker.Deployment{Plugin: shop.plugin}
+	d := model.Deployment{Plugin: shop.plugin}
 	for i, share := range []float64{0, 0, 0.1} {
 		digest, err := s.broker.StoreModule(s.ctx, []byte{byte(i)})
 		s.ok(err)
-		version := broker.DeployedVersion{Digest: digest, From: label + "module", Commit: label + "commit", Note: label + "note"}
+		version := model.DeployedVersion{Digest: digest, From: label + "module", Commit: label + "commit", Note: label + "note"}
 		next := d.Deploy(version)
 		if share > 0 {
 			next = d.Try(version, share)
@@ -75,10 +76,10 @@ func (s *site) addShop(label string) shop {
 		d, err = s.broker.ChangeDeployment(broker.WithActor(s.ctx, label+"actor"), d, next)
 		s.ok(err)
 	}
-	monitor := broker.MonitorReport{Queue: shop.orders, Plugin: shop.plugin, Digest: d.Digest, LastError: label, Refused: "00", Refusal: label}
-	s.ok(s.broker.PublishHost(s.ctx, broker.HostReport{Name: label + "host", Monitors: []broker.MonitorReport{monitor}}, time.Hour))
+	monitor := model.MonitorReport{Queue: shop.orders, Plugin: shop.plugin, Digest: d.Digest, LastError: label, Refused: "00", Refusal: label}
+	s.ok(s.broker.PublishHost(s.ctx, model.HostReport{Name: label + "host", Monitors: []model.MonitorReport{monitor}}, time.Hour))
 	s.ok(s.broker.KeepSteps(s.ctx, []broker.Step{{
-		Kind: broker.StepAttempt, At: time.Now(), Queue: shop.orders, MessageID: shop.messageID, Number: shop.deadLetter, Text: label, Plugin: label, TraceID: label,
+		Kind: model.StepAttempt, At: time.Now(), Queue: shop.orders, MessageID: shop.messageID, Number: shop.deadLetter, Text: label, Plugin: label, TraceID: label,
 	}}))
 
 	shop.reports = label + "reports"
@@ -87,8 +88,8 @@ func (s *site) addShop(label string) shop {
 	s.deadLetter(shop.reports, api.Outgoing{MessageID: shop.messageID + "2", Type: label, Body: []byte(label), Properties: map[string]string{label: label}},
 		label+"reason", label+"description")
 
-	stuck := broker.StuckRow{ID: label + "row", Queue: label + "missing", SessionID: label, Created: time.Now(), Error: label + "rejected"}
-	s.ok(s.broker.ReportDatabase(s.ctx, broker.DatabaseReport{Name: label + "db", Error: label, StuckRows: 1, Stuck: []broker.StuckRow{stuck}}))
+	stuck := model.StuckRow{ID: label + "row", Queue: label + "missing", SessionID: label, Created: time.Now(), Error: label + "rejected"}
+	s.ok(s.broker.ReportDatabase(s.ctx, model.DatabaseReport{Name: label + "db", Error: label, StuckRows: 1, Stuck: []model.StuckRow{stuck}}))
 	s.handler.invalidate()
 	return shop
 }
@@ -156,7 +157,7 @@ func (s *site) addArchive(label string) {
 	s.ok(err)
 	_, err = b.SendOn(s.ctx, side.Handle, broker.Outgoing{MessageID: label, Body: []byte(label)})
 	s.ok(err)
-	s.ok(b.End(s.ctx, side.Handle, broker.Ending{Code: 1, Text: label}, 0))
+	s.ok(b.End(s.ctx, side.Handle, model.Ending{Code: 1, Text: label}, 0))
 	s.ok(b.DialogArchive().Run(s.ctx))
 }
 

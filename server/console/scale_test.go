@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -24,11 +25,11 @@ const (
 // fillAtScale puts half of the dead letters on one queue and spreads the rest over 200. One host serves every queue.
 func (s *site) fillAtScale() {
 	var defs broker.Definitions
-	report := broker.HostReport{Name: "web1"}
+	report := model.HostReport{Name: "web1"}
 	for i := range scaleQueues {
 		name := fmt.Sprintf("queue-%04d", i)
 		defs.Queues = append(defs.Queues, broker.DefaultQueue(name, false))
-		report.Monitors = append(report.Monitors, broker.MonitorReport{Queue: name, Plugin: "plugin-" + name, State: "INACTIVE"})
+		report.Monitors = append(report.Monitors, model.MonitorReport{Queue: name, Plugin: "plugin-" + name, State: "INACTIVE"})
 	}
 	_, err := s.broker.Apply(s.ctx, defs, false)
 	s.ok(err)

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAStalePageLeavesALaterMessageWithItsNumberAlone(t *testing.T) {
@@ -25,7 +26,7 @@ func TestAStalePageLeavesALaterMessageWithItsNumberAlone(t *testing.T) {
 	takeOut := b.get("message?path=again&seq=2").form("message/deadletter")
 	resubmit := b.get("message" + deadLetter).form("deadletters/resubmit")
 	edit := b.get("message/edit" + deadLetter).editor()
-	s.ok(store.DeletePlanned(s.ctx, broker.PurgePlan{Path: "again", Last: broker.AnyNumber}, false))
+	s.ok(store.DeletePlanned(s.ctx, broker.PurgePlan{Path: "again", Last: model.AnyNumber}, false))
 	create("new")
 
 	b.post("message/deadletter", takeOut).want(http.StatusNotFound, "another message")

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {
@@ -23,9 +23,9 @@ func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {
 	s.ok(err)
 	const markup = `<img src=x onerror=alert(1)>`
 	for i := range pageSize + 1 {
-		was := broker.Deployment{Plugin: fmt.Sprintf("t-%02d", i)}
+		was := model.Deployment{Plugin: fmt.Sprintf("t-%02d", i)}
 		to := was
-		to.Own = &broker.OwnValues{Stamp: "s", Config: map[string]string{markup: markup}, Secrets: map[string][]byte{"API_KEY": []byte("sealed")}}
+		to.Own = &model.OwnValues{Stamp: "s", Config: map[string]string{markup: markup}, Secrets: map[string][]byte{"API_KEY": []byte("sealed")}}
 		s.ok(s.admin.Client().Broker().TemplatePlugins().Create(s.ctx, was, to))
 	}
 	b := s.login(api.RoleRead)

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestVersionsHaveOnlyTrueTimesAndNames(t *testing.T) {
@@ -18,10 +19,10 @@ func TestVersionsHaveOnlyTrueTimesAndNames(t *testing.T) {
 		digests[i], err = s.broker.StoreModule(s.ctx, []byte{byte(i)})
 		s.ok(err)
 	}
-	first := broker.Deployment{Plugin: "shop"}
-	deployed, err := s.broker.ChangeDeployment(broker.WithActor(s.ctx, "ci"), first, first.Deploy(broker.DeployedVersion{Digest: digests[1]}))
+	first := model.Deployment{Plugin: "shop"}
+	deployed, err := s.broker.ChangeDeployment(broker.WithActor(s.ctx, "ci"), first, first.Deploy(model.DeployedVersion{Digest: digests[1]}))
 	s.ok(err)
-	met, _ := deployed.Meet(broker.DeployedVersion{Digest: digests[0]}, false)
+	met, _ := deployed.Meet(model.DeployedVersion{Digest: digests[0]}, false)
 	_, err = s.broker.ChangeDeployment(broker.WithActor(s.ctx, "a host"), deployed, met)
 	s.ok(err)
 

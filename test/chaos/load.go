@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 )
 
 // shape is the load of a scenario.
@@ -118,7 +119,7 @@ func (l *load) produce(ctx context.Context, p int) error {
 }
 
 func (l *load) begin(ctx context.Context, s *stream) error {
-	ep, err := l.b.Begin(ctx, broker.Dialog{From: "//chaos/Home", To: "//chaos/Ledger", Lifetime: broker.Forever})
+	ep, err := l.b.Begin(ctx, broker.Dialog{From: "//chaos/Home", To: "//chaos/Ledger", Lifetime: model.Forever})
 	if err == nil {
 		s.handle = ep.Handle
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -79,10 +80,10 @@ func (s *site) awaitCalls(n int32) {
 }
 
 // attemptAsAWorker starts the job "a", and settles five attempts alike. The last backoff outlasts the drill.
-func (s *site) attemptAsAWorker(queue string, how broker.Settlement) {
+func (s *site) attemptAsAWorker(queue string, how model.Settlement) {
 	s.send(queue, 1, broker.Outgoing{MessageID: "a"})
 	for _, how.Pause = range []time.Duration{time.Millisecond, time.Millisecond, time.Millisecond, time.Millisecond, time.Hour} {
-		got, err := s.broker.Receive(s.Context(), queue, broker.ReceiveOptions{Max: 1, Wait: time.Minute})
+		got, err := s.broker.Receive(s.Context(), queue, model.ReceiveOptions{Max: 1, Wait: time.Minute})
 		s.ok(err)
 		_, err = s.broker.Settle(s.Context(), queue, got[0].Token, how)
 		s.ok(err)
@@ -104,7 +105,7 @@ plugins:
   - {name: ticks, queue: ticks, PUSH}
   - {name: log, queue: log, PUSH}`,
 	cause: func(s *site) {
-		s.ask(broker.Dialog{From: "Front", To: "Desk", Contract: "Approval", Lifetime: broker.Forever}, broker.Outgoing{Type: "approve"})
+		s.ask(broker.Dialog{From: "Front", To: "Desk", Contract: "Approval", Lifetime: model.Forever}, broker.Outgoing{Type: "approve"})
 		s.ask(broker.Dialog{From: "Front", To: "Log", Contract: "Notes"}, broker.Outgoing{Type: "note"})
 		s.ask(broker.Dialog{From: "Front", To: "Log"}, broker.Outgoing{})
 		s.send("ticks", 20, broker.Outgoing{TTL: 3 * time.Second})
@@ -160,8 +161,8 @@ plugins: [{name: orders, queue: orders, PUSH}]`,
 	name: "workers fail, and lack a handler", section: "Work makes no progress",
 	config: "queues: [{name: mail, jobs: {}}, {name: docs, jobs: {}}]",
 	cause: func(s *site) {
-		s.await(3*broker.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
-		s.attemptAsAWorker("mail", broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError})
+		s.await(3*model.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
+		s.attemptAsAWorker("mail", model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError})
 		s.send("docs", 1, broker.Outgoing{MessageID: "a", Type: "receipt"})
 		s.work("docs", func() (string, string) {
 			return "postpone", `{"delay": "2s", "description": "UnknownMessageType: no handler"}`
@@ -319,7 +320,7 @@ plugins: [{name: mail, queue: mail, PUSH, max_queue_readers: 200, limits: {http_
 	name: "messages are dead-lettered", section: "Messages are dead-lettered", config: withSettings(mail, "max_delivery_count: 1"),
 	cause: func(s *site) {
 		s.apiStatus.Store(http.StatusInternalServerError)
-		s.await(3*broker.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
+		s.await(3*model.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
 		s.send("mail", 3, broker.Outgoing{})
 	},
 	says:   `3 new dead letters in 5 min.*MaxDeliveryCountExceeded.*500`,
@@ -463,7 +464,7 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 	name: "a workflow is parked", section: "A workflow is parked", config: withSettings(orders, "max_delivery_count: 1"),
 	cause: func(s *site) {
 		s.apiStatus.Store(http.StatusAccepted)
-		s.await(3*broker.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
+		s.await(3*model.HistoryInterval, pageInterval, func() bool { return !strings.Contains(s.overview(), "No host has recorded") })
 		s.send("orders", 1, broker.Outgoing{MessageID: "o1", Type: "order", Body: []byte(`"shipped"`)})
 	},
 	says:   `1 new dead letter.*the API answered 202`,

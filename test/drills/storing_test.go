@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -158,7 +159,7 @@ func (n *neighbourhood) free(plugin string) {
 	if !n.await(noticeTimeout, pageInterval, func() bool {
 		all, err := n.broker.QueueMemory(n.Context())
 		n.ok(err)
-		m := all[slices.IndexFunc(all, func(m broker.QueueMemory) bool { return m.Queue == h.fills })]
+		m := all[slices.IndexFunc(all, func(m model.QueueMemory) bool { return m.Queue == h.fills })]
 		left = m.Backlog + m.Workflows + m.DeadLetters + m.State
 		if left > 500_000 {
 			return false

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
 )
@@ -65,7 +66,7 @@ func (w *world) runAuditedDialogs(b *redisbroker.Broker) {
 			// It counts from the dialog's begin, because it is lost with that.
 			w.history.add(event{verb: sendAudited, subject: side.Handle, begin: begin, answer: answerOf(sendAudited, err), detail: fmt.Sprint(n)})
 		}
-		_ = b.End(w.ctx, side.Handle, pick(d, broker.Ending{}, broker.Ending{Code: 1, Text: "on purpose"}), time.Second) // or else checkArchives ends it
+		_ = b.End(w.ctx, side.Handle, pick(d, model.Ending{}, model.Ending{Code: 1, Text: "on purpose"}), time.Second) // or else checkArchives ends it
 	}
 }
 
@@ -81,7 +82,7 @@ const (
 	retainedSent    = 3
 )
 
-func consumedBodies(messages []broker.RetainedMessage) (bodies []string) {
+func consumedBodies(messages []model.RetainedMessage) (bodies []string) {
 	for _, m := range messages {
 		if m.RetainedStatus != retainedWaiting && m.Kind == broker.KindApp {
 			bodies = append(bodies, string(m.Body))
@@ -142,7 +143,7 @@ func (w *world) checkArchives(retained []retainedDialog, found *evidence) (probl
 			problems = append(problems, fmt.Sprintf("rule 5: Redis still has the archived dialog %s of %q", left[0].Handle, q.Name))
 		}
 	}
-	archived := func(queue, handle string) []broker.RetainedMessage {
+	archived := func(queue, handle string) []model.RetainedMessage {
 		transcript, readErr := archive.Read(w.ctx, store, queue, handle, "", 10_000)
 		if !errors.Is(readErr, broker.ErrUnknownConversation) {
 			err = cmp.Or(err, readErr)
@@ -194,7 +195,7 @@ func (w *world) forgetAuditedDialogs() (problems []string) {
 	}
 	want := archivedSides()
 	for i, begun := range w.every(beginAudited) {
-		if id := broker.ConversationID(begun.subject); i%2 == 0 && want[id] > 0 {
+		if id := model.ConversationID(begun.subject); i%2 == 0 && want[id] > 0 {
 			delete(want, id)
 			w.insist("forget a dialog", func() error {
 				if _, err := operator.ForgetDialog(w.ctx, begun.subject); !errors.Is(err, broker.ErrUnknownConversation) { // unless it is a repeat
@@ -225,7 +226,7 @@ func (w *world) matchesSends(bodies []string, handle string) bool {
 func (w *world) endAuditedDialogs() error {
 	handles, err := w.openSides(audited)
 	for _, handle := range handles {
-		err = cmp.Or(w.broker.End(w.ctx, handle, broker.Ending{}, time.Second), fmt.Errorf("the audited dialog %s was open", handle))
+		err = cmp.Or(w.broker.End(w.ctx, handle, model.Ending{}, time.Second), fmt.Errorf("the audited dialog %s was open", handle))
 	}
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // With the feature plans, tenants change their plans while they work. The max_size of a tenant's queue tells its plan.
@@ -53,7 +53,7 @@ func (w *world) checkUsage() (problems []string, err error) {
 	page, err := w.admin().PluginUsage(w.ctx, api.UsageRequest{From: time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)})
 	commits, billed := map[string]int64{}, map[string]int64{}
 	for i := range found {
-		commits[found[i].Properties[broker.PropertyPlugin]]++
+		commits[found[i].Properties[model.PropertyPlugin]]++
 	}
 	for _, u := range page.Days {
 		billed[u.Plugin] += u.Messages

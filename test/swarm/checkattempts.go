@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -94,7 +95,7 @@ func (w *world) checkPoisonEvents() (problems []string, err error) {
 		}
 		err = errors.Join(err, w.broker.Events(w.ctx, broker.EventQuery{Queues: []string{q.name}, Types: []string{"queue_disabled"}}, func(e broker.Event) bool {
 			rollbacks, isPoison := e.Fields["rollbacks"].(int64)
-			if isCrash := strings.HasPrefix(fmt.Sprint(e.Fields["last_error"]), broker.ReasonHostCrash); isPoison && !isCrash && rollbacks != int64(limit) {
+			if isCrash := strings.HasPrefix(fmt.Sprint(e.Fields["last_error"]), model.ReasonHostCrash); isPoison && !isCrash && rollbacks != int64(limit) {
 				problems = append(problems, fmt.Sprintf("rule 6: %q turned OFF after %d rollbacks, and its limit is %d", q.name, rollbacks, limit))
 			}
 			return true

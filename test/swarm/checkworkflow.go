@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -189,7 +190,7 @@ func (w *trace) undoProblem(end *broker.Job, steps []*program.Mark) string {
 	if w.undoneAt != 0 {
 		stoppedBy = time.UnixMicro(w.undoneAt)
 	}
-	hasThrown := end != nil && end.Reason == broker.ReasonWorkflowFailed
+	hasThrown := end != nil && end.Reason == model.ReasonWorkflowFailed
 	hasReason := w.mayBeCancelledBy(stoppedBy) && !hasThrown
 	for i := w.reached; i <= w.barrier(); i++ {
 		hasReason = hasReason || !w.Calls[i].Catch && w.commits[i] == nil && w.mayFail(i) && (w.failedAt < 0 || w.failedAt == i)

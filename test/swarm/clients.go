@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -186,7 +187,7 @@ func (w *world) send(b *redisbroker.Broker, c *client, messages ...message) {
 		case c.style == scheduled:
 			_, err = b.SetSchedule(w.ctx, broker.RuntimeSchedule{Name: c.name, Cron: w.cron(), Queue: c.queue.name, Type: out[0].Type, Body: string(out[0].Body), Overlap: w.overlap()}, nil)
 		default:
-			var result broker.SendResult
+			var result model.SendResult
 			if result, err = b.SendWith(w.ctx, c.target(), options, out...); err == nil && c.style == reusedID && result.Receipts[0].Duplicate {
 				err = errDuplicate
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 )
 
@@ -31,7 +32,7 @@ func (p *plan) crashQueueConfig(name string) map[string]any {
 
 // heldMessage is a delivery to the crashing worker.
 type heldMessage struct {
-	broker.Delivery
+	model.Delivery
 	queue string
 }
 
@@ -111,7 +112,7 @@ func (w *world) hasCrashWork() bool {
 
 func (w *world) receiveAs(process string) (held []heldMessage) {
 	for _, queue := range crashQueues {
-		got, _ := w.broker.Receive(workernote.ForProcess(w.ctx, process), queue, broker.ReceiveOptions{Max: 20}) // the next round tries again
+		got, _ := w.broker.Receive(workernote.ForProcess(w.ctx, process), queue, model.ReceiveOptions{Max: 20}) // the next round tries again
 		for _, delivery := range got {
 			held = append(held, heldMessage{delivery, queue})
 		}
@@ -120,6 +121,6 @@ func (w *world) receiveAs(process string) (held []heldMessage) {
 }
 
 func (w *world) complete(h heldMessage) bool {
-	result, err := w.broker.Settle(w.ctx, h.queue, h.Token, broker.Settlement{Verdict: broker.VerdictCommit})
-	return err == nil && result.Consequence == broker.Committed
+	result, err := w.broker.Settle(w.ctx, h.queue, h.Token, model.Settlement{Verdict: model.VerdictCommit})
+	return err == nil && result.Consequence == model.Committed
 }

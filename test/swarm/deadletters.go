@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -80,10 +81,10 @@ func isForJob(m *broker.Message) bool {
 
 // hopeless returns the event that records the deletion of a dead letter that cannot be resubmitted, or "".
 func (w *world) hopeless(m *broker.Message) (v verb, subject string) {
-	if m.Dead.Reason == broker.ReasonNoConversation {
+	if m.Dead.Reason == model.ReasonNoConversation {
 		return discarded, bodyOf(m).Attempt
 	}
-	isLate := m.Dead.Reason == broker.ReasonJobEnded
+	isLate := m.Dead.Reason == model.ReasonJobEnded
 	if isForJob(m) && !isLate { // its target was full or disabled
 		j, err := w.broker.Job(w.ctx, m.Dead.Target, m.MessageID, "")
 		isLate = err == nil && isFinal(&j)
@@ -114,28 +115,28 @@ func (w *world) explain(q *entity, m *broker.Message) string {
 	}
 	var isExplained bool
 	switch m.Dead.Reason {
-	case broker.ReasonMaxDeliveryCount:
+	case model.ReasonMaxDeliveryCount:
 		return w.explainDeliveryLimit(q, m)
 	case rejectedReason, "DestinationGone":
 		isExplained = action != nil && action.Reject || q.batches() && w.sharesGroupWithRejected(bodyOf(m).ID)
-	case broker.ReasonTTLExpired:
+	case model.ReasonTTLExpired:
 		earliest := m.EnqueuedAt.Add(q.timeToLive())
 		isExplained = q.expires && (q.initial["expire_whole_sessions"] != nil || !m.Dead.At.Before(earliest))
-	case broker.ReasonRemoteUnavailable:
+	case model.ReasonRemoteUnavailable:
 		isExplained = q.plugin["max_postponement"] != nil || q.plugin["max_unanswered"] != nil
-	case broker.ReasonForwardDisabled:
+	case model.ReasonForwardDisabled:
 		isExplained = w.operates(target, "disable", "recreate")
-	case broker.ReasonForwardNotFound:
+	case model.ReasonForwardNotFound:
 		isExplained = w.operates(target, "recreate")
-	case broker.ReasonForwardQuota:
+	case model.ReasonForwardQuota:
 		isExplained = w.hasTinyQuota(target) && (q == target || !w.alwaysWaits(q))
-	case broker.ReasonJobBeingCancelled:
+	case model.ReasonJobBeingCancelled:
 		isExplained = w.has["cancel"] || w.has["cancel-effects"]
-	case broker.ReasonJobEnded:
+	case model.ReasonJobEnded:
 		isExplained = isForJob(m)
-	case broker.ReasonNoConversation:
+	case model.ReasonNoConversation:
 		isExplained = w.has["database"] && (len(w.every(lostWrites)) > 0 || w.has["recreate"])
-	case broker.ReasonReceiptLost: // a commit raced with the deletion of its queue
+	case model.ReasonReceiptLost: // a commit raced with the deletion of its queue
 		isExplained = q.database && w.operates(q, "recreate")
 	}
 	if !isExplained {
@@ -160,7 +161,7 @@ func (w *world) explainDeliveryLimit(q *entity, m *broker.Message) string {
 		last = program.AttemptIn(m.Dead.LastError)
 	}
 	failedOtherwise := func(a broker.Attempt) bool { return program.AttemptIn(a.Text) == 0 }
-	listsAll := q.is(messageQueue|jobQueue) && len(m.Dead.Attempts) < broker.MaxAttempts && !slices.ContainsFunc(m.Dead.Attempts, failedOtherwise)
+	listsAll := q.is(messageQueue|jobQueue) && len(m.Dead.Attempts) < model.MaxAttempts && !slices.ContainsFunc(m.Dead.Attempts, failedOtherwise)
 	switch {
 	case least == usualDeliveryLimit, byQueue && m.DeliveryCount < least:
 		return fmt.Sprintf("has had %d of at least %d attempts", m.DeliveryCount, least)

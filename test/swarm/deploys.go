@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -23,7 +24,7 @@ const switchTimeout = 12 * time.Second
 func (p *plan) pluginOf(q *entity) string { return pluginName(slices.Index(p.entities, q)) }
 
 // deploymentChange returns the deployment that replaces the stored one.
-type deploymentChange func(broker.Deployment) (broker.Deployment, error)
+type deploymentChange func(model.Deployment) (model.Deployment, error)
 
 func (w *world) changeDeployment(v verb, q *entity, change deploymentChange) error {
 	return w.record(v, func() error {
@@ -47,12 +48,12 @@ func (w *world) changeDeployment(v verb, q *entity, change deploymentChange) err
 func (w *world) deployB(q *entity) error {
 	code, err := os.ReadFile(w.tools.module(q.variant("B")))
 	w.must(err)
-	return w.changeDeployment(deployVersion, q, func(was broker.Deployment) (broker.Deployment, error) {
+	return w.changeDeployment(deployVersion, q, func(was model.Deployment) (model.Deployment, error) {
 		digest, err := w.broker.StoreModule(w.ctx, code)
 		if w.has["canary"] {
-			return was.Try(broker.DeployedVersion{Digest: digest}, pick(newDice(w.seed, "share"), 0.5, 0.9)), err
+			return was.Try(model.DeployedVersion{Digest: digest}, pick(newDice(w.seed, "share"), 0.5, 0.9)), err
 		}
-		return was.Deploy(broker.DeployedVersion{Digest: digest}), err
+		return was.Deploy(model.DeployedVersion{Digest: digest}), err
 	})
 }
 
@@ -101,14 +102,14 @@ func (w *world) rollOut(q *entity, o operation) {
 		if w.has["roll-back"] {
 			_ = w.changeDeployment("roll back", q, w.withdraw)
 		} else {
-			_ = w.changeDeployment("promote the canary of", q, broker.Deployment.Promote)
+			_ = w.changeDeployment("promote the canary of", q, model.Deployment.Promote)
 		}
 	})
 }
 
-func (p *plan) withdraw(was broker.Deployment) (broker.Deployment, error) {
+func (p *plan) withdraw(was model.Deployment) (model.Deployment, error) {
 	if was.OnTrial() != "" && newDice(p.seed, "abort").chance(50) {
-		return was.GiveUp(&broker.Trial{}), nil // as a host does
+		return was.GiveUp(&model.Trial{}), nil // as a host does
 	}
 	return was.RollBack("")
 }

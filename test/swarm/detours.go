@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -72,7 +73,7 @@ func (w *world) recoverIfStranded(c *client) {
 		}
 		return
 	}
-	_ = w.changeDeployment("roll back", c.queue, func(was broker.Deployment) (broker.Deployment, error) {
+	_ = w.changeDeployment("roll back", c.queue, func(was model.Deployment) (model.Deployment, error) {
 		if was.Digest != job.Version && was.OnTrial() == "" {
 			return was, broker.ErrNoTrial
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // drawDialogEvents gives some dialogs a timer on the client's side, and some an Error from the far side. Nobody receives from the clients' queue
@@ -34,7 +35,7 @@ func (w *world) setTimer(c *client) {
 // setTimerUnderLock holds a reply meanwhile, and reports whether one came. It then releases the reply, which must not take the timer back.
 func (w *world) setTimerUnderLock(c *client) (hadReply bool) {
 	handle := w.dialogs[c].Handle
-	held, _ := w.broker.Receive(w.ctx, w.home.name, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 2 * time.Second, Lock: lease, Conversation: handle})
+	held, _ := w.broker.Receive(w.ctx, w.home.name, model.ReceiveOptions{Max: 1, Top: 1, Wait: 2 * time.Second, Lock: lease, Conversation: handle})
 	if len(held) == 0 {
 		return false
 	}
@@ -44,7 +45,7 @@ func (w *world) setTimerUnderLock(c *client) (hadReply bool) {
 	if isCalm && isAny(err, []error{broker.ErrLockLost, broker.ErrGroupLocked}) && time.Until(held[0].LockedUntil) > roundingMicros*time.Microsecond {
 		w.reportFault(w.home, "the lock holder could not set the timer of %q: %v", c.name, err)
 	}
-	result, err := w.broker.Settle(w.ctx, w.home.name, held[0].Token, broker.Settlement{Verdict: broker.VerdictRelease})
+	result, err := w.broker.Settle(w.ctx, w.home.name, held[0].Token, model.Settlement{Verdict: model.VerdictRelease})
 	if isReleased := err == nil && result.Err == nil; isCalm && isReleased && set() == nil {
 		w.reportFault(w.home, "a settled lock token set the timer of %q", c.name)
 	}
@@ -104,7 +105,7 @@ func (w *world) failFarSide(c *client, conversationID string) (hasEnded bool) {
 		if far, err := w.broker.Endpoint(w.ctx, handle); err != nil || far.Ended() { // by a call that got no answer
 			return err
 		}
-		return w.broker.End(w.ctx, handle, broker.Ending{Code: 1, Text: "on purpose"}, time.Second)
+		return w.broker.End(w.ctx, handle, model.Ending{Code: 1, Text: "on purpose"}, time.Second)
 	})
 	return true
 }
@@ -119,7 +120,7 @@ func (w *world) receiveReplies() map[string][]broker.Message {
 			if isEmpty = err == nil && info.Counts == (broker.Counts{}); isEmpty || err != nil {
 				return err
 			}
-			deliveries, err := w.broker.Receive(w.ctx, w.home.name, broker.ReceiveOptions{Max: len(w.dialogs), Top: 1, Wait: time.Second})
+			deliveries, err := w.broker.Receive(w.ctx, w.home.name, model.ReceiveOptions{Max: len(w.dialogs), Top: 1, Wait: time.Second})
 			if len(deliveries) == 0 {
 				return cmp.Or(err, fmt.Errorf("%q has %+v, but delivers nothing", w.home.name, info.Counts))
 			}
@@ -127,7 +128,7 @@ func (w *world) receiveReplies() map[string][]broker.Message {
 				if m := d.Unit.Messages[0]; !seen[m.SequenceNumber] {
 					seen[m.SequenceNumber], byHandle[m.Conversation] = true, append(byHandle[m.Conversation], m)
 				}
-				_, _ = w.broker.Settle(w.ctx, w.home.name, d.Token, broker.Settlement{Verdict: broker.VerdictCommit}) // or else it comes again
+				_, _ = w.broker.Settle(w.ctx, w.home.name, d.Token, model.Settlement{Verdict: model.VerdictCommit}) // or else it comes again
 			}
 			return nil
 		})

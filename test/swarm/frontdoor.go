@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // With the feature front-door, a client with idempotency keys and one that sends as a webhook does flood a topic whose subscription is small. Its
@@ -37,7 +38,7 @@ func (p *plan) addFrontDoor(sections map[string][]any) {
 }
 
 // startFrontDoor starts the clients, and a worker that runs as long as those of the route.
-func (w *world) startFrontDoor(actors *sync.WaitGroup, senders broker.OptionSender) {
+func (w *world) startFrontDoor(actors *sync.WaitGroup, senders model.OptionSender) {
 	if !w.has[frontDoor] {
 		return
 	}
@@ -61,8 +62,8 @@ func (w *world) startFrontDoor(actors *sync.WaitGroup, senders broker.OptionSend
 	}
 	w.spawn(&w.background, func() {
 		w.sleep(millis(newDice(w.seed, frontSmall).between(500, activeMillis)))
-		w.workOnRoute(frontSmall, func(m *broker.Message, _ string, _ time.Duration) []broker.Effect {
-			return []broker.Effect{{Kind: broker.EffectSendTo, Queue: frontLedger, Message: broker.Outgoing{Body: []byte(m.MessageID)}}}
+		w.workOnRoute(frontSmall, func(m *broker.Message, _ string, _ time.Duration) []model.Effect {
+			return []model.Effect{{Kind: model.EffectSendTo, Queue: frontLedger, Message: broker.Outgoing{Body: []byte(m.MessageID)}}}
 		})
 	})
 }

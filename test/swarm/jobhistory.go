@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/test/swarm/internal/program"
 )
@@ -110,7 +111,7 @@ func (w *world) checkEvictedJobs(q *entity, rows []archivedJob, found *evidence)
 func (w *world) forgetJobs() {
 	for _, q := range w.all(anyJobQueue) {
 		w.insist("forget jobs", func() error {
-			page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
+			page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", model.MaxJobPage)
 			if err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // rereadEnds asks, as soon as Redis answers after a loss, for the jobs that clients saw completed in the lost interval. Such an end lasts if a
@@ -31,7 +32,7 @@ func (w *world) rereadEnd(q *entity, ended *broker.Job) {
 		if err == nil && !j.Status.Done() {
 			w.reportFault(q, "the job %q had completed with a database, and is %s after the loss", j.ID, j.Status)
 		}
-		if !broker.Unanswered(err) {
+		if !model.Unanswered(err) {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/workflow/journal"
 )
@@ -20,7 +21,7 @@ func (w *world) checkLeftovers() []string {
 	retained, found := w.retainedDialogs(), w.mustCollect()
 	for _, side := range w.dialogs {
 		w.insist("end a dialog", func() error {
-			if err := w.broker.End(w.ctx, side.Handle, broker.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
+			if err := w.broker.End(w.ctx, side.Handle, model.Ending{}, time.Second); !errors.Is(err, broker.ErrUnknownConversation) {
 				return err
 			}
 			return nil
@@ -59,7 +60,7 @@ func (w *world) mustPurge(queue string) {
 // checkJournals reads the journal of each workflow, as job show does. A host that has one in memory would not notice that it is damaged.
 func (w *world) checkJournals() (problems []string) {
 	for _, q := range w.all(workflowQueue | orderQueue) {
-		page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", broker.MaxJobPage)
+		page, err := w.broker.ListJobs(w.ctx, q.name, broker.JobCompleted, "", model.MaxJobPage)
 		w.must(err)
 		for _, j := range page.Jobs {
 			if _, err := journal.Read(w.ctx, w.broker, q.name, j.ID, j.UID); err != nil && !errors.Is(err, broker.ErrUnknownJob) {

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -125,7 +126,7 @@ func (w *world) playLoans(senders *redisbroker.Broker) {
 // deployLoans makes version B a canary in the runs that have one, unless it is to fail at a start.
 func (w *world) deployLoans(q *entity) {
 	if w.deployB(q) == nil && w.has["failed-start"] && w.has["canary"] {
-		_ = w.changeDeployment("promote the canary of", q, broker.Deployment.Promote) // otherwise the canary fails to start
+		_ = w.changeDeployment("promote the canary of", q, model.Deployment.Promote) // otherwise the canary fails to start
 	}
 	w.awaitSwitch(q)
 }
@@ -235,7 +236,7 @@ func (w *world) repairLender(q *entity) {
 func isLoansLetter(m *broker.Message) bool {
 	var request program.LoanRequest
 	isRequest := json.Unmarshal(m.Body, &request) == nil && request.Millis > 0 // which no LoanEntry has
-	return isRequest && (m.Dead.Reason == repairReason || m.Dead.Reason == broker.ReasonNoConversation)
+	return isRequest && (m.Dead.Reason == repairReason || m.Dead.Reason == model.ReasonNoConversation)
 }
 
 func (w *world) collectLoans(found *evidence) error {

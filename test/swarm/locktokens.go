@@ -5,13 +5,13 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
 // heldAttempt is a delivery that has run, and is not yet settled.
 type heldAttempt struct {
-	broker.TokenSettlement
+	model.TokenSettlement
 	mark    program.Mark
 	counts  *program.Mark // of its delivery
 	program string
@@ -19,7 +19,7 @@ type heldAttempt struct {
 
 // consume receives and settles with lock tokens until the run ends.
 func (w *world) consume(q *entity) {
-	options := broker.ReceiveOptions{Max: 2, Top: 1, Wait: time.Second, NextSession: q.initial["requires_session"] != nil}
+	options := model.ReceiveOptions{Max: 2, Top: 1, Wait: time.Second, NextSession: q.initial["requires_session"] != nil}
 	if w.has["batch-settle"] {
 		options.Max = 6
 	}
@@ -54,32 +54,32 @@ func (w *world) consume(q *entity) {
 	}
 }
 
-func (w *world) attemptDelivery(q *entity, d broker.Delivery, begin time.Time) heldAttempt {
+func (w *world) attemptDelivery(q *entity, d model.Delivery, begin time.Time) heldAttempt {
 	m := &d.Unit.Messages[0]
 	id := w.programIn(m.Body).ID
-	counts := &program.Mark{Run: m.Properties[broker.PropertyPlanned], Failures: m.DeliveryCount, Resubmits: m.ResubmitCount}
+	counts := &program.Mark{Run: m.Properties[model.PropertyPlanned], Failures: m.DeliveryCount, Resubmits: m.ResubmitCount}
 	w.history.add(event{verb: received, subject: id, begin: begin, mark: counts, detail: string(program.Encode(counts))})
 	mark, failure := w.attemptExternally(m.Body)
 	if w.has["output"] && m.IsJob() {
 		mark.Wrote = w.appendExternally(q, d.Token, mark.Attempt+program.Succeeded)
 	}
-	s := broker.Settlement{Verdict: broker.VerdictCommit}
+	s := model.Settlement{Verdict: model.VerdictCommit}
 	if rand.N(2) == 0 { // a settlement over HTTP has only the token
 		s.Unit = d.Unit
 	}
 	switch {
 	case failure == program.ErrFailed:
-		s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, program.Failure(m.DeliveryCount).Error(), -1
+		s.Verdict, s.FailReason, s.FailText, s.Pause = model.VerdictRollback, model.ReasonHandlerError, program.Failure(m.DeliveryCount).Error(), -1
 	case failure == program.ErrRejected:
-		s.Verdict, s.Reason = broker.VerdictDeadLetter, rejectedReason
+		s.Verdict, s.Reason = model.VerdictDeadLetter, rejectedReason
 	case m.IsJob():
-		s.Effects = []broker.Effect{{Kind: broker.EffectJobResult, Queue: q.name, Value: program.Encode(mark)}}
+		s.Effects = []model.Effect{{Kind: model.EffectJobResult, Queue: q.name, Value: program.Encode(mark)}}
 	}
-	return heldAttempt{broker.TokenSettlement{Token: d.Token, Settlement: s}, mark, counts, id}
+	return heldAttempt{model.TokenSettlement{Token: d.Token, Settlement: s}, mark, counts, id}
 }
 
 func (w *world) settleBatch(q *entity, batch []heldAttempt, begin time.Time) {
-	var settlements []broker.TokenSettlement
+	var settlements []model.TokenSettlement
 	for _, a := range batch {
 		settlements = append(settlements, a.TokenSettlement)
 	}
@@ -123,9 +123,9 @@ func (w *world) settleLate(q *entity, a heldAttempt, begin, lockedUntil time.Tim
 
 func (w *world) recordSettlement(a heldAttempt, begin time.Time, err error) {
 	switch a.Verdict {
-	case broker.VerdictCommit:
+	case model.VerdictCommit:
 		w.history.add(event{verb: completed, subject: a.program, begin: begin, answer: answerOf(completed, err), mark: &a.mark, detail: a.mark.Attempt})
-	case broker.VerdictRollback:
+	case model.VerdictRollback:
 		w.history.add(event{verb: abandoned, subject: a.program, begin: begin, answer: answerOf(abandoned, err), mark: a.counts})
 	}
 }

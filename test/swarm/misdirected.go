@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // With the feature resubmit-to, two operators move the dead letters of one queue to another. A move is a send and a deletion, and faults or the
@@ -49,7 +50,7 @@ func (p *plan) addMisdirectedQueues(sections map[string][]any) {
 	sections["topics"] = append(sections["topics"], map[string]any{"name": voidQueue + "-topic"})
 }
 
-func (w *world) startRedirecting(actors *sync.WaitGroup, senders broker.Sender) {
+func (w *world) startRedirecting(actors *sync.WaitGroup, senders model.Sender) {
 	if !w.has["resubmit-to"] {
 		return
 	}
@@ -88,7 +89,7 @@ func (w *world) redirectAll(interruptAfter time.Duration) error {
 			_, _ = w.admin().Resubmit(w.ctx, api.ResubmitRequest{Path: wrongQueue, To: voidQueue, SequenceNumbers: []int64{m.SequenceNumber}})
 		}
 		errs = append(errs, w.record(redirect, func() error {
-			ctx, cancel := context.WithTimeout(broker.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
+			ctx, cancel := context.WithTimeout(model.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
 			defer cancel()
 			results, err := w.admin().Resubmit(ctx, api.ResubmitRequest{Path: wrongQueue, To: target, SequenceNumbers: []int64{m.SequenceNumber}})
 			if err != nil {

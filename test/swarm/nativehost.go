@@ -11,6 +11,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/flow"
 	"parley/test/swarm/internal/program"
 )
@@ -154,7 +155,7 @@ func newAttempt() string { return rand.Text()[:10] }
 func (h nativeHandler) delivery(ctx context.Context, m *parley.Message) *program.Delivery {
 	d := &program.Delivery{
 		ID: m.MessageID, Attempt: newAttempt(), Failures: m.DeliveryCount, Unit: nativeUnit{m, ctx}, Jobs: program.Jobs{Signal: m.Signal, Cancel: m.Cancel},
-		Resubmitted: m.ResubmitCount > 0, Run: m.Properties[broker.PropertyPlanned], Traceparent: m.Traceparent(),
+		Resubmitted: m.ResubmitCount > 0, Run: m.Properties[model.PropertyPlanned], Traceparent: m.Traceparent(),
 		Key: m.Key(program.KeyLabel), Note: h.attempts.note,
 	}
 	if h.Writes {

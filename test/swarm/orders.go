@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -135,7 +136,7 @@ func (w *world) isWarehousesLetter(m *broker.Message) bool {
 	switch m.Dead.Reason {
 	case rejectedReason:
 		return request.Ending == program.IsDeadLettered
-	case broker.ReasonNoConversation, broker.ErrConversationEnded.Reason:
+	case model.ReasonNoConversation, broker.ErrConversationEnded.Reason:
 		isCancelled := func(o *stockOrder) bool { return o.ID == request.Order && o.Order.Ending == program.AwaitsCancel }
 		return slices.ContainsFunc(w.orders, isCancelled) || w.has["database"] && len(w.every(lostWrites)) > 0
 	}
@@ -145,11 +146,11 @@ func (w *world) isWarehousesLetter(m *broker.Message) bool {
 // clearWarehousesLetter resubmits an effect on a lost dialog, as the manual asks, and deletes a dead letter that no dialog can take any more.
 // It reports whether the dead letter is gone.
 func (w *world) clearWarehousesLetter(path string, m *broker.Message) bool {
-	if m.Dead.Reason == broker.ReasonNoConversation {
+	if m.Dead.Reason == model.ReasonNoConversation {
 		orders, err := w.broker.Queue(w.ctx, program.Orders)
 		n := orders.Counts
 		mayComeBack := err != nil || n.Ready+n.Locked+n.Retrying+n.Transmission+n.EarlySignals > 0
-		if err := w.resubmit(path, m); err == nil || mayComeBack || broker.Unanswered(err) {
+		if err := w.resubmit(path, m); err == nil || mayComeBack || model.Unanswered(err) {
 			return err == nil
 		}
 	}

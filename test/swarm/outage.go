@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // bystander is a plain queue that only the fault outage uses.
@@ -46,14 +47,14 @@ func (w *world) useBystander() error {
 		return err
 	}
 	for received := 0; ; received++ { // a failed try may have left a message
-		got, err := w.broker.Receive(w.ctx, bystander, broker.ReceiveOptions{Max: 1})
+		got, err := w.broker.Receive(w.ctx, bystander, model.ReceiveOptions{Max: 1})
 		switch {
 		case err != nil || len(got) == 0 && received > 0:
 			return err
 		case len(got) == 0:
 			return errors.New("it delivers nothing")
 		}
-		if _, err := w.broker.Settle(w.ctx, bystander, got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit}); err != nil {
+		if _, err := w.broker.Settle(w.ctx, bystander, got[0].Token, model.Settlement{Verdict: model.VerdictCommit}); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -19,7 +20,7 @@ type keptAttempt struct {
 
 // appendExternally sends its chunk twice, as a client does that got no answer.
 func (w *world) appendExternally(q *entity, token, text string) bool {
-	report := []broker.JobReport{{Token: token, Output: &broker.JobAppend{Sequence: 1, Chunk: []byte(text)}}}
+	report := []model.JobReport{{Token: token, Output: &broker.JobAppend{Sequence: 1, Chunk: []byte(text)}}}
 	_, _ = w.broker.ReportJobs(w.ctx, q.name, report)
 	answers, err := w.broker.ReportJobs(w.ctx, q.name, report)
 	return err == nil && answers[0] == nil
@@ -66,8 +67,8 @@ func (w *world) restoredRecord(queue string, begin, end time.Time) *excuse {
 }
 
 func (w *world) keptOutput(queue string, job *broker.Job) (kept []keptAttempt, err error) {
-	for page := (broker.JobOutputPage{More: true}); page.More && err == nil; {
-		page, err = w.broker.JobOutput(w.ctx, broker.JobOutputRead{Queue: queue, ID: job.ID, UID: job.UID, After: page.Position})
+	for page := (model.JobOutputPage{More: true}); page.More && err == nil; {
+		page, err = w.broker.JobOutput(w.ctx, model.JobOutputRead{Queue: queue, ID: job.ID, UID: job.UID, After: page.Position})
 		for _, e := range page.Events {
 			switch last := len(kept) - 1; e.Type {
 			case broker.OutputAttempt:

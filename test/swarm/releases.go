@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -95,7 +95,7 @@ func (w *world) watchRelease(ctx context.Context, queues []*entity) {
 	}
 	for ctx.Err() == nil && w.sleep(20*time.Millisecond) {
 		all, _ := w.broker.Deployments(ctx) // during a fault there is nothing to see
-		switched := slices.DeleteFunc(all, func(d broker.Deployment) bool { return d.Digest == "" || d.Digest != released[d.Plugin] })
+		switched := slices.DeleteFunc(all, func(d model.Deployment) bool { return d.Digest == "" || d.Digest != released[d.Plugin] })
 		if len(switched) > 0 && len(switched) < len(queues) {
 			w.history.add(event{verb: sawBrokenRelease, subject: queues[0].name, begin: time.Now(), detail: "only " + switched[0].Plugin + " had version B"})
 			return

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // With the feature reminders, delayed messages fill most of a queue. One worker waits there with a send that fits only once they are gone, and
@@ -37,11 +38,11 @@ func (w *world) startReminders(actors *sync.WaitGroup) {
 	d := newDice(w.seed, reminders)
 	for queue, size := range map[string]int{reminders: 0, largeSender: d.between(reminderBytes+1, 2*reminderBytes), smallSender: d.between(1, 1000)} {
 		w.spawn(&w.background, func() {
-			w.workOnRoute(queue, func(*broker.Message, string, time.Duration) []broker.Effect {
+			w.workOnRoute(queue, func(*broker.Message, string, time.Duration) []model.Effect {
 				if queue == reminders {
 					return nil
 				}
-				return []broker.Effect{{Kind: broker.EffectSendTo, Queue: reminders, Message: broker.Outgoing{Body: make([]byte, size)}}}
+				return []model.Effect{{Kind: model.EffectSendTo, Queue: reminders, Message: broker.Outgoing{Body: make([]byte, size)}}}
 			})
 		})
 	}

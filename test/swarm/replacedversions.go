@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -13,7 +13,7 @@ const (
 )
 
 // watchFailedStart records what each host that rejects the deployed version runs instead. before is the deployment from before their restart.
-func (w *world) watchFailedStart(q *entity, before broker.Deployment) {
+func (w *world) watchFailedStart(q *entity, before model.Deployment) {
 	hosts, _ := w.broker.ListHosts(w.ctx) // after a fault there is nothing to record
 	now, err := w.broker.Deployment(w.ctx, w.pluginOf(q))
 	if err != nil || now.Digest == "" || now.Revision != before.Revision {

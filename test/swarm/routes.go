@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -99,7 +100,7 @@ func (p *plan) addDefinitions(sections map[string][]any, section string, definit
 }
 
 // rowsOf returns the sends of an attempt at an order. All attempts have the same sizes, delays and targets.
-func (w *world) rowsOf(r *route, source, order, attempt string) (sends []broker.Effect) {
+func (w *world) rowsOf(r *route, source, order, attempt string) (sends []model.Effect) {
 	d, now := newDice(w.seed, order), time.Now()
 	for place := range d.between(1, 6) {
 		row, target := routeRow{Order: order, Attempt: attempt, Place: place, StagedAt: now}, r.first
@@ -111,13 +112,13 @@ func (w *world) rowsOf(r *route, source, order, attempt string) (sends []broker.
 		}
 		text := string(program.Encode(row))
 		body := fmt.Appendf(nil, "%-*s", pick(d, 0, 0, r.maxSize/8, r.maxSize/2, r.maxSize), text)
-		sends = append(sends, broker.Effect{Kind: broker.EffectSendTo, Queue: target, Message: broker.Outgoing{SessionID: source, Delay: row.Delay, Body: body}})
+		sends = append(sends, model.Effect{Kind: model.EffectSendTo, Queue: target, Message: broker.Outgoing{SessionID: source, Delay: row.Delay, Body: body}})
 	}
 	return sends
 }
 
 // startRoute starts the clients and workers. The workers run until isRouteChecked is set.
-func (w *world) startRoute(actors *sync.WaitGroup, senders broker.Sender) {
+func (w *world) startRoute(actors *sync.WaitGroup, senders model.Sender) {
 	if !w.has["routes"] {
 		return
 	}
@@ -134,7 +135,7 @@ func (w *world) startRoute(actors *sync.WaitGroup, senders broker.Sender) {
 			}
 		})
 		w.spawn(&w.background, func() {
-			w.workOnRoute(source, func(m *broker.Message, attempt string, _ time.Duration) []broker.Effect {
+			w.workOnRoute(source, func(m *broker.Message, attempt string, _ time.Duration) []model.Effect {
 				return w.rowsOf(r, source, string(m.Body), attempt)
 			})
 		})
@@ -145,28 +146,28 @@ func (w *world) startRoute(actors *sync.WaitGroup, senders broker.Sender) {
 	})
 }
 
-func (w *world) bookRow(m *broker.Message, _ string, receiveTook time.Duration) []broker.Effect {
+func (w *world) bookRow(m *broker.Message, _ string, receiveTook time.Duration) []model.Effect {
 	var row routeRow
 	w.must(json.Unmarshal(m.Body, &row))
 	row.ReceivedAt = time.Now()
 	if row.IsDirect && m.DeliveryCount == 0 {
 		row.NotDueAt = m.WaitingSince.Add(-receiveTook - punctual - roundingMicros*time.Microsecond)
 	}
-	return []broker.Effect{{Kind: broker.EffectSendTo, Queue: routeLedger, Message: broker.Outgoing{Body: program.Encode(row)}}}
+	return []model.Effect{{Kind: model.EffectSendTo, Queue: routeLedger, Message: broker.Outgoing{Body: program.Encode(row)}}}
 }
 
 // workOnRoute commits one message at a time, with the effects that handle returns.
-func (w *world) workOnRoute(queue string, handle func(m *broker.Message, attempt string, receiveTook time.Duration) []broker.Effect) {
+func (w *world) workOnRoute(queue string, handle func(m *broker.Message, attempt string, receiveTook time.Duration) []model.Effect) {
 	for !w.isRouteChecked.Load() && w.ctx.Err() == nil {
 		begin := time.Now()
-		deliveries, err := w.broker.Receive(w.ctx, queue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 200 * time.Millisecond})
+		deliveries, err := w.broker.Receive(w.ctx, queue, model.ReceiveOptions{Max: 1, Top: 1, Wait: 200 * time.Millisecond})
 		if err != nil {
 			w.sleep(200 * time.Millisecond)
 		}
 		for _, d := range deliveries {
 			attempt := newAttempt()
 			effects := handle(&d.Unit.Messages[0], attempt, time.Since(begin))
-			result, err := w.broker.Settle(w.ctx, queue, d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit, Effects: effects})
+			result, err := w.broker.Settle(w.ctx, queue, d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit, Effects: effects})
 			if slices.Contains(routeSources, queue) && cmp.Or(err, result.Err) == nil { // after a failure, the lock expires
 				w.history.add(event{verb: commitRows, subject: attempt, begin: begin})
 			}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -107,7 +108,7 @@ func TestCartsAreChecked(t *testing.T) {
 func TestDeadLettersNeedAnExplanation(t *testing.T) {
 	t.Parallel()
 	exhausted := func(attempts int) *broker.Message {
-		dead := &broker.DeadLetter{Reason: broker.ReasonMaxDeliveryCount, Description: "the message could not be consumed"}
+		dead := &broker.DeadLetter{Reason: model.ReasonMaxDeliveryCount, Description: "the message could not be consumed"}
 		for failures := range attempts {
 			dead.LastError = program.Failure(failures).Error()
 			dead.Attempts = append(dead.Attempts, broker.Attempt{Text: dead.LastError})
@@ -129,8 +130,8 @@ func TestDeadLettersNeedAnExplanation(t *testing.T) {
 		"an attempt too many":    {exhausted(3), false},
 		"rejected by program":    {withReason(rejectedReason, program.Action{Reject: true}), true},
 		"rejected by nobody":     {withReason(rejectedReason, program.Action{}), false},
-		"expired without a TTL":  {withReason(broker.ReasonTTLExpired, program.Action{}), false},
-		"with a damaged journal": {withReason(broker.ReasonJournalMismatch, program.Action{}), false},
+		"expired without a TTL":  {withReason(model.ReasonTTLExpired, program.Action{}), false},
+		"with a damaged journal": {withReason(model.ReasonJournalMismatch, program.Action{}), false},
 	} {
 		if problem := w.explain(q, tc.letter); (problem == "") != tc.isExplained {
 			t.Errorf("%s: got %q", name, problem)

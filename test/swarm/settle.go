@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -197,7 +198,7 @@ func (w *world) collect() (*evidence, error) {
 		if found.early[q.name] = info.Counts.EarlySignals; err != nil {
 			return nil, err
 		}
-		page, err := w.broker.ListJobs(w.ctx, q.name, "", "", broker.MaxJobPage)
+		page, err := w.broker.ListJobs(w.ctx, q.name, "", "", model.MaxJobPage)
 		for i := 0; err == nil && i < len(page.Jobs); i++ {
 			if j := &page.Jobs[i]; j.Status == broker.JobCompleted { // a list has no results
 				*j, err = w.broker.Job(w.ctx, q.name, j.ID, j.UID)

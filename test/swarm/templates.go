@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	jobclient "parley/client"
+	"parley/internal/model"
 )
 
 // With the feature templates, tenants are created, changed and deleted beside the other work. All use the same message ids, and answer into one queue.
@@ -119,12 +120,12 @@ func (w *world) strandSends(name string, round int) {
 		return
 	}
 	_, _ = w.broker.Send(w.ctx, router, broker.Outgoing{}) // a fault leaves nothing to receive
-	held, _ := w.broker.Receive(w.ctx, router, broker.ReceiveOptions{Max: 1})
+	held, _ := w.broker.Receive(w.ctx, router, model.ReceiveOptions{Max: 1})
 	for _, d := range held {
-		commit, subjects := broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}, []string{}
+		commit, subjects := model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}, []string{}
 		for i := range 3 {
 			id := fmt.Sprint("stranded-", round, "-", i)
-			commit.Effects = append(commit.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: name, Message: broker.Outgoing{MessageID: id}})
+			commit.Effects = append(commit.Effects, model.Effect{Kind: model.EffectSendTo, Queue: name, Message: broker.Outgoing{MessageID: id}})
 			subjects = append(subjects, name+":"+id)
 		}
 		_ = w.record(strandSend, func() error {
@@ -190,8 +191,8 @@ func (w *world) checkAnswers() (problems []string, err error) {
 	found, err := w.broker.Peek(w.ctx, answers, 0, 250)
 	byID := map[string][]broker.Message{}
 	for _, m := range found {
-		if byID[m.MessageID] = append(byID[m.MessageID], m); !strings.HasPrefix(m.MessageID, m.Properties[broker.PropertyPlugin]+":") {
-			problems = append(problems, fmt.Sprintf("rule 1: the answer %q names the plugin %q", m.MessageID, m.Properties[broker.PropertyPlugin]))
+		if byID[m.MessageID] = append(byID[m.MessageID], m); !strings.HasPrefix(m.MessageID, m.Properties[model.PropertyPlugin]+":") {
+			problems = append(problems, fmt.Sprintf("rule 1: the answer %q names the plugin %q", m.MessageID, m.Properties[model.PropertyPlugin]))
 		}
 	}
 	for _, e := range w.every(strandSend) { // a commit without an answer may come after the deletion, and a loss may undo that

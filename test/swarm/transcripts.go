@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -61,7 +62,7 @@ func (p *plan) drawHandlerEnds(d dice, q *entity) *scene {
 
 // checkTranscript compares the archive of a dialog's far side with what its client sent. It must have each request that committed and the reply of
 // that attempt, once and in order, and nothing else.
-func (c *checker) checkTranscript(client *client, transcript []broker.RetainedMessage) {
+func (c *checker) checkTranscript(client *client, transcript []model.RetainedMessage) {
 	requests, replies := direction{name: "request"}, direction{name: "reply to"}
 	for _, m := range transcript {
 		switch {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -27,18 +28,18 @@ func TestTranscriptsAreChecked(t *testing.T) {
 		{"a A b B c", 0, "did not commit"},
 	} {
 		e, q := sceneExample(messageQueue)
-		asking, rows := &client{style: dialog, queue: q}, map[string]broker.RetainedMessage{}
+		asking, rows := &client{style: dialog, queue: q}, map[string]model.RetainedMessage{}
 		for i, id := range []string{"a", "b", "c"} {
 			request, attempt := &program.Program{ID: id, Action: &program.Action{Reply: true}}, strings.ToUpper(id)
 			asking.messages = append(asking.messages, message{Program: request})
 			e.event(sendMessage, id, 2*i+1)
 			reply := e.commit(2*i+2, program.Mark{Program: id, Attempt: attempt})
-			rows[id] = broker.RetainedMessage{Message: broker.Message{Kind: broker.KindApp, Body: program.Encode(request)}}
-			rows[attempt] = broker.RetainedMessage{Message: broker.Message{Kind: broker.KindApp, Body: reply}, RetainedStatus: retainedSent}
+			rows[id] = model.RetainedMessage{Message: broker.Message{Kind: broker.KindApp, Body: program.Encode(request)}}
+			rows[attempt] = model.RetainedMessage{Message: broker.Message{Kind: broker.KindApp, Body: reply}, RetainedStatus: retainedSent}
 		}
 		e.remove("C", "sink", sqlTable)
 		e.event(lostWrites, "Redis", tc.lossAt)
-		var transcript []broker.RetainedMessage
+		var transcript []model.RetainedMessage
 		for name := range strings.FieldsSeq(tc.archived) {
 			transcript = append(transcript, rows[name])
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/test/swarm/internal/program"
 )
 
@@ -67,7 +68,7 @@ func (w *world) sendSessions(d dice, queue string, busy int) int {
 		return err
 	})
 	if d.chance(70) { // the search for a session files all unread messages, so that no place for new arrivals helps the quiet ones
-		_, _ = w.broker.Receive(w.ctx, queue, broker.ReceiveOptions{Max: 1, Top: 1, Session: "absent"})
+		_, _ = w.broker.Receive(w.ctx, queue, model.ReceiveOptions{Max: 1, Top: 1, Session: "absent"})
 	}
 	return len(all)
 }
@@ -76,7 +77,7 @@ func (w *world) sendSessions(d dice, queue string, busy int) int {
 func (w *world) receiveInRounds(readers int) (served []program.Mark) {
 	for quiet := map[string]bool{}; len(quiet) < quietSessions; {
 		w.insist("receive from the busy and quiet sessions", func() error {
-			round, err := w.broker.Receive(w.ctx, receivedTurns, broker.ReceiveOptions{Max: readers, Top: 1, Wait: time.Second})
+			round, err := w.broker.Receive(w.ctx, receivedTurns, model.ReceiveOptions{Max: readers, Top: 1, Wait: time.Second})
 			if len(round) == 0 {
 				return cmp.Or(err, fmt.Errorf("%q delivers nothing", receivedTurns))
 			}
@@ -87,8 +88,8 @@ func (w *world) receiveInRounds(readers int) (served []program.Mark) {
 					quiet[m.SessionID] = true
 				}
 				w.insist("complete a message", func() error {
-					_, err := w.broker.Settle(w.ctx, receivedTurns, d.Token, broker.Settlement{Verdict: broker.VerdictCommit})
-					if broker.Unanswered(err) {
+					_, err := w.broker.Settle(w.ctx, receivedTurns, d.Token, model.Settlement{Verdict: model.VerdictCommit})
+					if model.Unanswered(err) {
 						return err
 					}
 					return nil // any other failure has freed the message

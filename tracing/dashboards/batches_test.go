@@ -23,6 +23,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -52,13 +53,13 @@ func (l *ledger) handle(_ context.Context, batch []*parley.Message) (err error) 
 		outcome, reason := "committed", ""
 		switch {
 		case failsWhole:
-			outcome, reason = "rolled_back", broker.ReasonHandlerError
+			outcome, reason = "rolled_back", model.ReasonHandlerError
 		case m.Type == "bad":
 			outcome, reason, err = "dead_lettered", "Bad", errors.Join(err, m.DeadLetter("Bad", ""))
 		case m.Type == "hopeless" && m.DeliveryCount > 0:
-			outcome, reason, err = "dead_lettered", broker.ReasonRetried, errors.Join(err, m.Retry(errors.New("never")))
+			outcome, reason, err = "dead_lettered", model.ReasonRetried, errors.Join(err, m.Retry(errors.New("never")))
 		case m.Type == "hopeless", m.Type == "early" && m.DeliveryCount == 0:
-			outcome, reason, err = "rolled_back", broker.ReasonRetried, errors.Join(err, m.Retry(errors.New("not yet")))
+			outcome, reason, err = "rolled_back", model.ReasonRetried, errors.Join(err, m.Retry(errors.New("not yet")))
 		}
 		l.byReason[outcome+","+reason]++
 		l.byType[m.Type+","+outcome]++

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
@@ -34,9 +35,9 @@ func scraped(t *testing.T) (*tracing.Telemetry, prometheus) {
 }
 
 func commit(telemetry *tracing.Telemetry, queue string, res host.Result) {
-	at := telemetry.Attempt(&host.Attempt{Queue: queue, Plugin: "shop", Number: 1, Unit: &broker.Unit{Messages: make([]broker.Message, 1)}, Start: time.Now()})
+	at := telemetry.Attempt(&host.Attempt{Queue: queue, Plugin: "shop", Number: 1, Unit: &model.Unit{Messages: make([]broker.Message, 1)}, Start: time.Now()})
 	at.Ran(&res)
-	at.Settled(host.Settled{Consequence: broker.Committed})
+	at.Settled(host.Settled{Consequence: model.Committed})
 }
 
 // values returns the results of a query by the values of these labels, joined by commas.

@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -55,7 +56,7 @@ func sendAndLock(t *testing.T, b *redisbroker.Broker, queue string, messages ...
 	if _, err := b.Send(t.Context(), queue, messages...); err != nil {
 		t.Fatal(err)
 	}
-	got, err := b.Receive(t.Context(), queue, broker.ReceiveOptions{Max: 1})
+	got, err := b.Receive(t.Context(), queue, model.ReceiveOptions{Max: 1})
 	if err != nil || len(got) != 1 {
 		t.Fatal(got, err)
 	}
@@ -85,7 +86,7 @@ func TestEachOutageOfTwoNamespacesRaisesItsAlertAndBackoffsNone(t *testing.T) {
 		t.Cleanup(func() { _ = b.Close() })
 		brokers[namespace] = b
 		for _, messages := range [][]broker.Outgoing{{{}}, {{SessionID: "s"}, {SessionID: "s"}}} {
-			failure := broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Pause: time.Hour}
+			failure := model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, Pause: time.Hour}
 			if _, err := b.Settle(t.Context(), "backoffs", sendAndLock(t, b, "backoffs", messages...), failure); err != nil {
 				t.Fatal(err)
 			}

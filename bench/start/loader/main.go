@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 const furtherMessages = 20_000
@@ -36,9 +37,9 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: []byte("{}")}}}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, Body: []byte("{}")}}}
 	handle := func() {
-		if result := plugin.Run(ctx, &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now}); result.Settlement.Verdict != broker.VerdictCommit {
+		if result := plugin.Run(ctx, &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now}); result.Settlement.Verdict != model.VerdictCommit {
 			log.Fatalf("an attempt did not commit: %+v", result)
 		}
 	}

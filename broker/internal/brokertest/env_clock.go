@@ -3,11 +3,11 @@ package brokertest
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // keep runs one maintenance pass.
-func (e *env) keep() broker.MaintenanceReport {
+func (e *env) keep() model.MaintenanceReport {
 	e.t.Helper()
 	rep, err := e.h.Broker.Maintain(e.ctx)
 	if err != nil {
@@ -17,16 +17,16 @@ func (e *env) keep() broker.MaintenanceReport {
 }
 
 // advance moves the clock and runs one maintenance pass.
-func (e *env) advance(d time.Duration) broker.MaintenanceReport {
+func (e *env) advance(d time.Duration) model.MaintenanceReport {
 	e.t.Helper()
 	e.h.Advance(d)
 	return e.keep()
 }
 
 // expire lets all unrenewed leases expire, and reaps their readers.
-func (e *env) expire() broker.MaintenanceReport {
+func (e *env) expire() model.MaintenanceReport {
 	e.t.Helper()
-	return e.advance(broker.DefaultLease + time.Second)
+	return e.advance(model.DefaultLease + time.Second)
 }
 
 // transmitAll runs maintenance until queue's transmission streams are empty. The backoff is at most 64 s.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // dialogs has the helpers for dialogs between homeSvc and workSvc.
@@ -40,7 +41,7 @@ func (ds dialogs) say(handle string, ids ...string) {
 // end ends the side of handle; code 0 is a plain END.
 func (ds dialogs) end(handle string, code int) {
 	ds.t.Helper()
-	ending := broker.Ending{Code: code}
+	ending := model.Ending{Code: code}
 	if code != 0 {
 		ending.Text = fmt.Sprintf("error %d", code)
 	}

@@ -2,6 +2,7 @@ package brokertest
 
 import (
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // queue returns a queue's QueueInfo.
@@ -15,7 +16,7 @@ func (e *env) queue(name string) broker.QueueInfo {
 }
 
 // snapshot takes a snapshot of queue and checks it against the invariants.
-func (e *env) snapshot(queue string) broker.Snapshot {
+func (e *env) snapshot(queue string) model.Snapshot {
 	e.t.Helper()
 	snap, err := e.h.Broker.Snapshot(e.ctx, queue)
 	if err != nil {
@@ -28,7 +29,7 @@ func (e *env) snapshot(queue string) broker.Snapshot {
 }
 
 // stored returns the row of the message whose id is id, or nil.
-func (e *env) stored(queue, id string) *broker.StoredMessage {
+func (e *env) stored(queue, id string) *model.StoredMessage {
 	e.t.Helper()
 	snap := e.snapshot(queue)
 	for i := range snap.Messages {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const jobQueue = "jobs"
@@ -12,7 +13,7 @@ const jobQueue = "jobs"
 // jobs adds helpers for job queues to an env.
 type jobs struct {
 	part
-	broker.Jobs
+	model.Jobs
 }
 
 // jobs defines jobQueue, whose failures back off for a minute and are dead-lettered the second time.
@@ -24,19 +25,19 @@ func (e *env) jobs(changes ...func(*broker.QueueSettings)) jobs {
 		change(&q)
 	}
 	e.apply(broker.Definitions{Queues: []broker.QueueSettings{q}})
-	return jobs{part{e.base, e}, e.h.Peer.(broker.Jobs)}
+	return jobs{part{e.base, e}, e.h.Peer.(model.Jobs)}
 }
 
-func (js jobs) send(opt broker.SendOptions, m broker.Outgoing) broker.Receipt {
+func (js jobs) send(opt broker.SendOptions, m broker.Outgoing) model.Receipt {
 	js.t.Helper()
-	sent, err := js.h.Broker.(broker.OptionSender).SendWith(js.ctx, jobQueue, opt, m)
+	sent, err := js.h.Broker.(model.OptionSender).SendWith(js.ctx, jobQueue, opt, m)
 	if err != nil {
 		js.t.Fatalf("start job %s: %v", m.MessageID, err)
 	}
 	return sent.Receipts[0]
 }
 
-func (js jobs) start(id string, delay time.Duration) broker.Receipt {
+func (js jobs) start(id string, delay time.Duration) model.Receipt {
 	js.t.Helper()
 	m := message(id)
 	m.Delay = delay
@@ -102,9 +103,9 @@ func (js jobs) empty() {
 // inboxWorker opens a reader whose attempts commit in a database first.
 func (js jobs) inboxWorker() *worker {
 	js.t.Helper()
-	return js.env.openWith(js.h.Broker, jobQueue, broker.ReaderOptions{Slots: 1, Limit: 100, Inbox: true})
+	return js.env.openWith(js.h.Broker, jobQueue, model.ReaderOptions{Slots: 1, Limit: 100, Inbox: true})
 }
 
-func result(text string) broker.Effect {
-	return broker.Effect{Kind: broker.EffectJobResult, Queue: jobQueue, Value: []byte(text)}
+func result(text string) model.Effect {
+	return model.Effect{Kind: model.EffectJobResult, Queue: jobQueue, Value: []byte(text)}
 }

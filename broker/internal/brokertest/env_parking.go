@@ -2,6 +2,7 @@ package brokertest
 
 import (
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // parking has the helpers for workQueue with on_dead_letter: park.
@@ -19,7 +20,7 @@ func (pk parking) session(ids ...string) {
 	pk.on()
 	pk.env.sendSession(workQueue, "a", ids...)
 	w := pk.env.open(workQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one(ids[0])))
+	w.want(model.DeadLettered, deadLetter(w.one(ids[0])))
 	w.none()
 	w.close()
 	pk.env.snapshot(workQueue)

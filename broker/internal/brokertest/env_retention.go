@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // retention has the helpers for dialogs on a queue with retention.
@@ -18,13 +19,13 @@ func (rt retention) dialog() (initiator, target string) {
 	w := rt.env.open(workQueue, 1)
 	u := w.one("m0")
 	h := u.Messages[0].Conversation
-	w.commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("r0")})
+	w.commit(u, model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("r0")})
 	w.close()
 	return c, h
 }
 
 // kept returns the retained messages of the conversation of handle.
-func (rt retention) kept(handle string) []broker.RetainedMessage {
+func (rt retention) kept(handle string) []model.RetainedMessage {
 	rt.t.Helper()
 	rows, err := rt.h.Broker.Retained(rt.ctx, handle)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // guarantees has one test for each guarantee of the design that a broker alone can keep.
@@ -34,18 +35,18 @@ func unitOfWork(e *env) {
 	if err != nil {
 		e.t.Fatalf("new handle: %v", err)
 	}
-	effects := []broker.Effect{
+	effects := []model.Effect{
 		sendTo(sinkQueue, "out"),
-		{Kind: broker.EffectPutState, Key: "k", Value: []byte("v")},
-		{Kind: broker.EffectBegin, Conversation: fresh, From: workSvc, To: homeSvc},
-		{Kind: broker.EffectSend, Conversation: fresh, Message: message("question")},
+		{Kind: model.EffectPutState, Key: "k", Value: []byte("v")},
+		{Kind: model.EffectBegin, Conversation: fresh, From: workSvc, To: homeSvc},
+		{Kind: model.EffectSend, Conversation: fresh, Message: message("question")},
 		arm(fresh, time.Hour),
 	}
 	before := e.snapshot(sinkQueue).Counts
-	r := w.settle(commit(u, append(slices.Clone(effects), broker.Effect{
-		Kind: broker.EffectSend, Conversation: ended, Message: message("to nobody"),
+	r := w.settle(commit(u, append(slices.Clone(effects), model.Effect{
+		Kind: model.EffectSend, Conversation: ended, Message: message("to nobody"),
 	})...))
-	e.equal("consequence of a commit with one bad effect", r.Consequence, broker.Refused)
+	e.equal("consequence of a commit with one bad effect", r.Consequence, model.Refused)
 	e.wantErr("send on an ended conversation", r.Err, broker.ErrUnknownConversation)
 	e.equal("sink", e.snapshot(sinkQueue).Counts, before)
 	e.equal("home", len(e.open(homeQueue, 4).receive().Units), 1) // the EndDialog of the other conversation, nothing else
@@ -72,7 +73,7 @@ func orderPerConversation(e *env) {
 			e.dialog.say(handles[c], fmt.Sprintf("%d:%02d", c, i))
 		}
 	}
-	workInTurns(e, workQueue, 4, func(w *worker, u *broker.Unit, nth int) {
+	workInTurns(e, workQueue, 4, func(w *worker, u *model.Unit, nth int) {
 		if nth%7 == 3 {
 			w.fail(u)
 			return
@@ -111,7 +112,7 @@ func oneHolder(e *env) {
 
 func fencing(e *env) {
 	e.send(plainQueue, "m")
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Top: 1, Lock: 5 * time.Second})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1, Top: 1, Lock: 5 * time.Second})
 	e.equal("received", []any{len(got), err}, "[1 <nil>]")
 	old := got[0]
 	e.advance(6 * time.Second)
@@ -137,8 +138,8 @@ func nothingLost(e *env) {
 	units := w.receive().Units
 	e.audit()
 	w.fail(units[0])
-	w.want(broker.RolledBack, pause(units[1], time.Minute))
-	w.want(broker.DeadLettered, broker.Settlement{Unit: units[2], Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+	w.want(model.RolledBack, pause(units[1], time.Minute))
+	w.want(model.DeadLettered, model.Settlement{Unit: units[2], Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 	e.audit()
 	e.status(workQueue, broker.QueueOff)
 	e.dialog.say(c, "late")
@@ -174,7 +175,7 @@ func fifthRollback(e *env) {
 		e.equal("count", u.Messages[0].PoisonCount, i)
 		w.fail(u)
 	}
-	w.want(broker.QueueTurned, failure(w.one("m")))
+	w.want(model.QueueTurned, failure(w.one("m")))
 	info := e.queue(workQueue)
 	e.equal("status", info.Status, broker.QueueOff)
 	e.equal("left in place", info.Counts.Ready, 1)
@@ -185,7 +186,7 @@ func fifthRollback(e *env) {
 	} {
 		e.equal("event field "+field, ev[0].Fields[field], want)
 	}
-	rep, err := w.turn(broker.TurnRequest{Free: []int{0}, Empty: 1})
+	rep, err := w.turn(model.TurnRequest{Free: []int{0}, Empty: 1})
 	e.equal("told that it is off", []any{rep.Off, len(rep.Units), err}, "[true 0 <nil>]")
 }
 
@@ -199,12 +200,12 @@ func deadLetters(e *env) {
 	w := e.open(plainQueue, 3)
 	for _, u := range w.receive().Units {
 		if name(u.Messages[0]) == "asked" {
-			w.want(broker.DeadLettered, broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: "NoGood", Description: "at all"})
+			w.want(model.DeadLettered, model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, Reason: "NoGood", Description: "at all"})
 		} else {
 			w.fail(u)
 		}
 	}
-	w.want(broker.DeadLettered, failure(w.one("often")))
+	w.want(model.DeadLettered, failure(w.one("often")))
 	w.none()
 	e.advance(365 * 24 * time.Hour)
 	byName := map[string]broker.Message{}
@@ -232,7 +233,7 @@ func honestCounting(e *env) {
 		e.equal("counts after "+what, []int{m.DeliveryCount, m.PoisonCount}, []int{want, want})
 	}
 	w := e.open(workQueue, 1)
-	w.want(broker.Released, release(w.one("m")))
+	w.want(model.Released, release(w.one("m")))
 	count("a delivery that reached no handler", 0)
 	w.one("m")
 	w.close()
@@ -243,7 +244,7 @@ func honestCounting(e *env) {
 	w.one("m")
 	e.equal("death told", len(e.expire().DeadReaders), 1)
 	count("a crash", 2)
-	got, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Lock: time.Second})
+	got, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Lock: time.Second})
 	e.equal("received", []any{len(got), err}, "[1 <nil>]")
 	e.advance(2 * time.Second)
 	count("a lost lock", 3)
@@ -262,7 +263,7 @@ func nothingEarly(e *env) {
 	const ms = time.Millisecond
 	e.send(plainQueue, "retry")
 	w := e.open(plainQueue, 1)
-	w.want(broker.RolledBack, pause(w.one("retry"), 3*time.Second))
+	w.want(model.RolledBack, pause(w.one("retry"), 3*time.Second))
 	if _, err := e.h.Broker.Send(e.ctx, plainQueue, broker.Outgoing{MessageID: "later", Body: []byte("later"), Delay: 2 * time.Second}); err != nil {
 		e.t.Fatal(err)
 	}
@@ -271,7 +272,7 @@ func nothingEarly(e *env) {
 	}
 	e.equal("before its end", len(e.peek(plainQueue)), 1)
 	e.advance(time.Second - ms)
-	w.want(broker.Released, release(w.one("ttl")))
+	w.want(model.Released, release(w.one("ttl")))
 	e.advance(ms)
 	w.none()
 	e.advance(time.Second - ms)

@@ -5,31 +5,31 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Broker combines all interfaces of package broker, as one client of one namespace implements them.
 type Broker interface {
-	broker.Sender
-	broker.Readers
-	broker.Waker
-	broker.Maintainer
-	broker.Receiver
-	broker.Peeker
-	broker.DeadLetters
-	broker.ManyDeadLetters
-	broker.MessageAdmin
-	broker.Sessions
-	broker.Dialogs
-	broker.DialogVerbs
-	broker.Admin
-	broker.Meter
-	broker.Auditor
-	broker.Deployments
+	model.Sender
+	model.Readers
+	model.Waker
+	model.Maintainer
+	model.Receiver
+	model.Peeker
+	model.DeadLetters
+	model.ManyDeadLetters
+	model.MessageAdmin
+	model.Sessions
+	model.Dialogs
+	model.DialogVerbs
+	model.Admin
+	model.Meter
+	model.Auditor
+	model.Deployments
 	// Sweep returns those of queues that have deliverable work.
 	Sweep(ctx context.Context, queues []string) ([]string, error)
 	// Snapshot returns the complete stored state of queue. Nothing else runs meanwhile.
-	Snapshot(ctx context.Context, queue string) (broker.Snapshot, error)
+	Snapshot(ctx context.Context, queue string) (model.Snapshot, error)
 }
 
 // New makes an empty namespace and opens clients on it; they close when t ends. It may be called many times in one test.

@@ -3,12 +3,12 @@ package brokertest
 import (
 	"slices"
 
-	"parley/broker"
 	"parley/broker/internal/invariant"
+	"parley/internal/model"
 )
 
 // Violations checks a snapshot against the invariants that audit uses, and returns one line per violation.
-func Violations(snap broker.Snapshot) []string {
+func Violations(snap model.Snapshot) []string {
 	var found []string
 	for _, d := range invariant.Check(snap) {
 		found = append(found, d.String())
@@ -17,4 +17,4 @@ func Violations(snap broker.Snapshot) []string {
 	return found
 }
 
-func rowName(m broker.StoredMessage) string { return invariant.RowName(&m) }
+func rowName(m model.StoredMessage) string { return invariant.RowName(&m) }

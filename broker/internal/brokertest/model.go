@@ -6,9 +6,9 @@ import (
 	"parley/broker"
 )
 
-// model is a simple sequential reference model of a namespace, without scripts or streams. Where a broker has a choice
+// brokerModel is a simple sequential reference model of a namespace, without scripts or streams. Where a broker has a choice
 // (which group is next, when a transmission advances), the model is told what happened and checks that it was legal.
-type model struct {
+type brokerModel struct {
 	now    time.Time
 	queues map[string]*modelQueue
 	msgs   map[string]*modelMessage // application messages, by message id
@@ -22,8 +22,8 @@ type model struct {
 	returns []func()        // pending outcomes of the current turn's rejected commits
 }
 
-func newModel(queues ...broker.QueueSettings) *model {
-	m := &model{queues: map[string]*modelQueue{}, msgs: map[string]*modelMessage{}, seen: map[string]int{}}
+func newModel(queues ...broker.QueueSettings) *brokerModel {
+	m := &brokerModel{queues: map[string]*modelQueue{}, msgs: map[string]*modelMessage{}, seen: map[string]int{}}
 	for _, q := range queues {
 		m.queues[q.Name] = &modelQueue{
 			QueueSettings: q, m: m, status: broker.QueueActive,
@@ -34,7 +34,7 @@ func newModel(queues ...broker.QueueSettings) *model {
 }
 
 // begin begins a dialog from a service of home to work with the lifetime life; 0: longer than the test.
-func (m *model) begin(service, handle, group string, life time.Duration) {
+func (m *brokerModel) begin(service, handle, group string, life time.Duration) {
 	s := &modelSide{queue: m.queues[homeQueue], service: service, initiator: true, handle: handle, group: group}
 	if life > 0 {
 		s.expires = m.now.Add(life)
@@ -44,7 +44,7 @@ func (m *model) begin(service, handle, group string, life time.Duration) {
 }
 
 // pass moves the clock to now. What is in transmission on a dialog whose lifetime has ended will never arrive.
-func (m *model) pass(now time.Time) {
+func (m *brokerModel) pass(now time.Time) {
 	m.now = now
 	for _, s := range m.sides {
 		if !s.over(now) {
@@ -61,7 +61,7 @@ func (m *model) pass(now time.Time) {
 
 // committed applies the single-message dead-letters of a turn's commits after all their other effects, so a send on a conversation precedes the END
 // that another commit's dead letter causes. Rejected commits come last, so no commit sees an END that they cause.
-func (m *model) committed() {
+func (m *brokerModel) committed() {
 	for _, msg := range m.singles {
 		msg.bury()
 	}
@@ -72,7 +72,7 @@ func (m *model) committed() {
 }
 
 // side returns the side with that handle, or nil.
-func (m *model) side(handle string) *modelSide {
+func (m *brokerModel) side(handle string) *modelSide {
 	if handle == "" {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (m *model) side(handle string) *modelSide {
 }
 
 // hasOverdueInTransmission reports whether the delay of a send has ended before it reached its queue.
-func (m *model) hasOverdueInTransmission() bool {
+func (m *brokerModel) hasOverdueInTransmission() bool {
 	for _, msg := range m.msgs {
 		if msg.fate == flying && msg.delay > 0 && !msg.due.After(m.now) {
 			return true

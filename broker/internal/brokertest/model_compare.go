@@ -8,19 +8,20 @@ import (
 	"sort"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // comparison pairs a model queue with its stored snapshot.
 type comparison struct {
-	m    *model
+	m    *brokerModel
 	q    *modelQueue
-	snap broker.Snapshot
-	rows map[*modelMessage]broker.StoredMessage
+	snap model.Snapshot
+	rows map[*modelMessage]model.StoredMessage
 }
 
 // observe compares the snapshot of a queue with the model and adopts the broker's legal choices: transmissions that
 // arrived, timers that fired, pauses that ended. It returns the first difference.
-func (m *model) observe(snap broker.Snapshot) error {
+func (m *brokerModel) observe(snap model.Snapshot) error {
 	if vs := Violations(snap); len(vs) > 0 {
 		return errors.New(vs[0])
 	}
@@ -79,7 +80,7 @@ func (c *comparison) retained() error {
 func (c *comparison) bestFirst() error {
 	best := map[string]int{}
 	for _, row := range c.snap.Messages {
-		if row.Place == broker.PlaceBacklog && !row.Ended {
+		if row.Place == model.PlaceBacklog && !row.Ended {
 			best[row.LockName] = max(best[row.LockName], c.m.side(row.Conversation).level())
 		}
 	}
@@ -129,17 +130,17 @@ func (c *comparison) tooLate() {
 }
 
 // match pairs each stored row with its model message, in order of arrival. A message that the model has in transmission arrives now.
-func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
-	rows := map[*modelMessage]broker.StoredMessage{}
+func (c *comparison) match() (map[*modelMessage]model.StoredMessage, error) {
+	rows := map[*modelMessage]model.StoredMessage{}
 	stored := slices.Clone(c.snap.Messages)
 	sort.SliceStable(stored, func(i, j int) bool { return orderOf(stored[i]) < orderOf(stored[j]) })
 	last := map[any]*modelMessage{}
 	for _, row := range stored {
-		if row.Place == broker.PlaceTransit || row.Place == broker.PlaceRetained || row.Place == broker.PlaceTransDead {
+		if row.Place == model.PlaceTransit || row.Place == model.PlaceRetained || row.Place == model.PlaceTransDead {
 			continue
 		}
 		find := func() (*modelMessage, error) { return c.q.identify(row.Message, row.LockName) }
-		if row.Place == broker.PlaceScheduled {
+		if row.Place == model.PlaceScheduled {
 			find = func() (*modelMessage, error) { return c.q.scheduled(row) }
 		}
 		msg, err := find()
@@ -150,7 +151,7 @@ func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
 			return nil, fmt.Errorf("%v is stored twice", msg)
 		}
 		rows[msg] = row
-		if row.Place == broker.PlaceScheduled {
+		if row.Place == model.PlaceScheduled {
 			continue
 		}
 		if err := msg.come(); err != nil {
@@ -159,7 +160,7 @@ func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
 		if msg.order = orderOf(row); msg.reaped && c.q.countsAll() && row.PoisonCount <= c.q.rolled {
 			msg.poison = row.PoisonCount // a dead reader's units may be counted in any order
 		}
-		if msg.stream() == nil || row.Place == broker.PlaceDead || msg.seq < 0 || msg.kind == broker.KindError {
+		if msg.stream() == nil || row.Place == model.PlaceDead || msg.seq < 0 || msg.kind == broker.KindError {
 			continue
 		}
 		if o := last[msg.stream()]; o != nil && o.seq > msg.seq {
@@ -171,7 +172,7 @@ func (c *comparison) match() (map[*modelMessage]broker.StoredMessage, error) {
 }
 
 // orderOf is the number that orders a row.
-func orderOf(row broker.StoredMessage) int64 {
+func orderOf(row model.StoredMessage) int64 {
 	if row.OldNumber != 0 {
 		return row.OldNumber
 	}
@@ -301,10 +302,10 @@ func (c *comparison) expiries() error {
 	var err error
 	c.q.all(func(o *modelMessage) {
 		row, stored := c.rows[o]
-		switch met := !stored || row.Place == broker.PlaceDead; {
+		switch met := !stored || row.Place == model.PlaceDead; {
 		case (o.fate == waiting || o.fate == paused) && o.expired() && met:
 			o.expire()
-		case stored && row.Place != broker.PlaceScheduled && o.fate != dead && !row.ExpiresAt.Equal(o.end()):
+		case stored && row.Place != model.PlaceScheduled && o.fate != dead && !row.ExpiresAt.Equal(o.end()):
 			err = fmt.Errorf("%v expires at %v, want %v", o, row.ExpiresAt, o.end())
 		}
 	})

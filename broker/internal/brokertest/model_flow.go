@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // flowModel is the reference for rate limits and fair queues. Like model, it does not choose: it is told what was delivered and says whether
@@ -139,10 +140,10 @@ func (m *flowModel) forgetLeads() {
 }
 
 // deliver checks the units that one call delivered, and holds them. It returns the first rule that is broken.
-func (m *flowModel) deliver(units []*broker.Unit, keys []string) error {
+func (m *flowModel) deliver(units []*model.Unit, keys []string) error {
 	m.forgetLeads()
-	place := func(u *broker.Unit) int { return cmp.Or(m.find(unitNames(u)[0]), &flowMessage{}).earliest }
-	units = slices.SortedFunc(slices.Values(units), func(a, b *broker.Unit) int { return cmp.Compare(place(a), place(b)) })
+	place := func(u *model.Unit) int { return cmp.Or(m.find(unitNames(u)[0]), &flowMessage{}).earliest }
+	units = slices.SortedFunc(slices.Values(units), func(a, b *model.Unit) int { return cmp.Compare(place(a), place(b)) })
 	served := map[string]int{}
 	for _, u := range units {
 		key, err := m.hold(unitNames(u))
@@ -195,12 +196,12 @@ func (m *flowModel) hold(ids []string) (string, error) {
 }
 
 // settle ends the delivery of a unit.
-func (m *flowModel) settle(st broker.Settlement) {
+func (m *flowModel) settle(st model.Settlement) {
 	for _, id := range unitNames(st.Unit) {
 		o := m.find(id)
 		o.held, o.notBefore = false, m.now+max(st.Pause, 0)
 		o.earliest, o.latest = o.number, o.number
-		if st.Verdict == broker.VerdictCommit || st.Verdict == broker.VerdictDeadLetter {
+		if st.Verdict == model.VerdictCommit || st.Verdict == model.VerdictDeadLetter {
 			m.messages = slices.DeleteFunc(m.messages, func(other *flowMessage) bool { return other == o })
 			m.endTurn(o.session)
 		}

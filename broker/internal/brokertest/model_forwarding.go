@@ -1,6 +1,6 @@
 package brokertest
 
-import "parley/broker"
+import "parley/internal/model"
 
 // next is the queue that q forwards to, or nil.
 func (q *modelQueue) next() *modelQueue { return q.m.queues[q.ForwardTo] }
@@ -65,7 +65,7 @@ func (c *comparison) forwards() {
 	c.q.all(func(o *modelMessage) {
 		row, stored := c.rows[o]
 		came := o.fate == scheduled && !o.due.After(c.m.now) // it became due in the maintenance pass that forwarded it
-		if o.to != nil || !came && (o.fate != waiting && o.fate != paused || o.expired()) || stored && row.Place != broker.PlaceDead {
+		if o.to != nil || !came && (o.fate != waiting && o.fate != paused || o.expired()) || stored && row.Place != model.PlaceDead {
 			return
 		}
 		o.goOn()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // evictionSlack is how long a job may outlive its retention.
@@ -18,7 +19,7 @@ const keptForWaiters = 2 * time.Second
 // compare checks every job, the counts and the audit against the model.
 func (r *jobRun) compare() {
 	got := r.env.queue(jobQueue).Counts // read first, because the read also runs due maintenance
-	page, err := r.ListJobs(r.ctx, jobQueue, "", "", broker.MaxJobPage)
+	page, err := r.ListJobs(r.ctx, jobQueue, "", "", model.MaxJobPage)
 	r.base.must(err)
 	shown := r.match(page.Jobs)
 	for _, job := range r.m.jobs {
@@ -42,10 +43,10 @@ func (r *jobRun) compare() {
 		counts[job.status]++
 		r.compareJob(job, shown[job])
 	}
-	for _, status := range broker.JobStatuses() {
+	for _, status := range model.JobStatuses() {
 		r.equal("count of "+string(status), page.Counts[status], counts[status])
 	}
-	status := oneOf(r, broker.JobStatuses()...)
+	status := oneOf(r, model.JobStatuses()...)
 	r.equal("jobs listed as "+string(status), len(r.list(status, 3)), counts[status])
 	r.compareCurrent(oneOf(r, jobIDs...))
 	r.equal("scheduled messages and dead letters", []int64{got.Scheduled, got.DeadLetter}, []int{int(counts[broker.JobScheduled]), len(r.m.withStatus(broker.JobFailed))})

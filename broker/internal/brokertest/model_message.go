@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fate is what became of a message.
@@ -206,7 +207,7 @@ func (msg *modelMessage) arrive() error {
 }
 
 // agree compares one message with its row.
-func (msg *modelMessage) agree(row broker.StoredMessage) error {
+func (msg *modelMessage) agree(row model.StoredMessage) error {
 	stored := row.Place != ""
 	switch msg.fate {
 	case done:
@@ -258,26 +259,26 @@ func (msg *modelMessage) agree(row broker.StoredMessage) error {
 }
 
 // placesOf is where a message with that fate may be stored.
-func placesOf(msg *modelMessage) []broker.Place {
+func placesOf(msg *modelMessage) []model.Place {
 	switch msg.fate {
 	case held:
-		return []broker.Place{broker.PlaceHeld}
+		return []model.Place{model.PlaceHeld}
 	case paused:
-		return []broker.Place{broker.PlaceRetry}
+		return []model.Place{model.PlaceRetry}
 	case scheduled:
-		return []broker.Place{broker.PlaceScheduled}
+		return []model.Place{model.PlaceScheduled}
 	case dead:
-		return []broker.Place{broker.PlaceDead}
+		return []model.Place{model.PlaceDead}
 	case deferred:
-		return []broker.Place{broker.PlaceDeferred}
+		return []model.Place{model.PlaceDeferred}
 	}
 	if msg.lock() == "" {
-		return []broker.Place{broker.PlaceUnread, broker.PlaceBack}
+		return []model.Place{model.PlaceUnread, model.PlaceBack}
 	}
 	if _, pausing := msg.queue.pauses[msg.lock()]; pausing {
-		return []broker.Place{broker.PlaceUnread, broker.PlaceBacklog, broker.PlaceRetry}
+		return []model.Place{model.PlaceUnread, model.PlaceBacklog, model.PlaceRetry}
 	}
-	return []broker.Place{broker.PlaceUnread, broker.PlaceBacklog}
+	return []model.Place{model.PlaceUnread, model.PlaceBacklog}
 }
 
 // bury makes msg a dead letter, which may block its group or end its conversation.

@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // modelQueue is a queue.
 type modelQueue struct {
 	broker.QueueSettings
-	m       *model
+	m       *brokerModel
 	status  broker.QueueStatus
 	pauses  map[string]time.Time         // lock name → when its backoff ends
 	blocked map[string][]*modelMessage   // lock name → dead letters that park it
@@ -31,8 +32,8 @@ type modelQueue struct {
 }
 
 // register notes a reader that was opened on q.
-func (q *modelQueue) register(r broker.Reader) *modelReader {
-	mr := &modelReader{r: r, queue: q, slots: make([][]*modelUnit, r.Slots()), leaseEnd: q.m.now.Add(broker.DefaultLease)}
+func (q *modelQueue) register(r model.Reader) *modelReader {
+	mr := &modelReader{r: r, queue: q, slots: make([][]*modelUnit, r.Slots()), leaseEnd: q.m.now.Add(model.DefaultLease)}
 	q.readers = append(q.readers, mr)
 	return mr
 }
@@ -131,7 +132,7 @@ func (q *modelQueue) holder(group string) *modelUnit {
 }
 
 // scheduled compares the row of a scheduled message, which has no final sequence number yet.
-func (q *modelQueue) scheduled(row broker.StoredMessage) (*modelMessage, error) {
+func (q *modelQueue) scheduled(row model.StoredMessage) (*modelMessage, error) {
 	msg := q.m.msgs[row.MessageID]
 	if msg == nil || msg.queue != q {
 		return nil, fmt.Errorf("it was never sent to %s", q.Name)

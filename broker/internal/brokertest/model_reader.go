@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // modelReader is a reader.
 type modelReader struct {
-	r        broker.Reader
+	r        model.Reader
 	queue    *modelQueue
 	slots    [][]*modelUnit // first the one that runs
 	leaseEnd time.Time
@@ -21,7 +21,7 @@ type modelReader struct {
 
 // handOut checks the units that a turn of r delivered for req, and gives them to r. It returns the first rule that is
 // broken.
-func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) error {
+func (r *modelReader) handOut(req model.TurnRequest, units []*model.Unit) error {
 	if len(units) > 0 && !r.queue.status.CanReceive() {
 		return fmt.Errorf("handed out %v while the queue is off", names(units))
 	}
@@ -45,7 +45,7 @@ func (r *modelReader) handOut(req broker.TurnRequest, units []*broker.Unit) erro
 }
 
 // take checks one unit and gives it to r.
-func (r *modelReader) take(u *broker.Unit, top int) error {
+func (r *modelReader) take(u *model.Unit, top int) error {
 	m := r.queue.m
 	mu := &modelUnit{unit: u, reader: r}
 	if len(u.Messages) == 0 || len(u.Messages) > top {

@@ -3,7 +3,7 @@ package brokertest
 import (
 	"fmt"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // refuse turns a message that its queue rejects into a transfer dead letter of the sending queue.
@@ -17,7 +17,7 @@ func (msg *modelMessage) refuse() {
 func (c *comparison) transfers() error {
 	there := map[*modelMessage]bool{}
 	for _, row := range c.snap.Messages {
-		if row.Place != broker.PlaceTransDead {
+		if row.Place != model.PlaceTransDead {
 			continue
 		}
 		msg := c.m.msgs[row.MessageID]

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // modelUnit is a unit that a reader holds.
 type modelUnit struct {
-	unit   *broker.Unit
+	unit   *model.Unit
 	reader *modelReader
 	msgs   []*modelMessage
 	trial  bool // its failure triggers no limit
@@ -90,27 +91,27 @@ func (u *modelUnit) ordered() error {
 }
 
 // settle applies settlement st to u and returns the expected consequence.
-func (u *modelUnit) settle(st broker.Settlement) broker.Consequence {
+func (u *modelUnit) settle(st model.Settlement) model.Consequence {
 	u.drop()
 	u.trial = st.Trial
-	if st.Verdict == broker.VerdictCommit {
+	if st.Verdict == model.VerdictCommit {
 		return u.commit(st.Effects)
 	}
 	u.reader.queue.m.committed()
 	switch st.Verdict {
-	case broker.VerdictDefer:
+	case model.VerdictDefer:
 		u.msgs[0].defers()
-		return broker.Deferred
-	case broker.VerdictRollback:
+		return model.Deferred
+	case model.VerdictRollback:
 		return u.rollback(st.Pause)
-	case broker.VerdictDeadLetter:
+	case model.VerdictDeadLetter:
 		for _, msg := range u.msgs {
 			msg.bury()
 		}
-		return broker.DeadLettered
+		return model.DeadLettered
 	default:
 		u.giveBack()
-		return broker.Released
+		return model.Released
 	}
 }
 
@@ -140,17 +141,17 @@ func (u *modelUnit) giveBack() (waits bool) {
 	return waits
 }
 
-func (u *modelUnit) commit(effects []broker.Effect) broker.Consequence {
+func (u *modelUnit) commit(effects []model.Effect) model.Consequence {
 	m := u.reader.queue.m
 	switch u.refuses(effects) {
 	case locked:
 		m.seen["commit refused: locked"]++
 		m.returns = append(m.returns, func() { u.giveBack() })
-		return broker.Refused
+		return model.Refused
 	case illegal:
 		m.seen["commit refused: illegal"]++
 		m.returns = append(m.returns, func() { u.rollback(-1) })
-		return broker.Refused
+		return model.Refused
 	}
 	dead := singles(u, effects)
 	u.setAside(effects)
@@ -171,13 +172,13 @@ func (u *modelUnit) commit(effects []broker.Effect) broker.Consequence {
 		}
 	}
 	m.singles = append(m.singles, dead...)
-	return broker.Committed
+	return model.Committed
 }
 
 // singles is the messages of u that effects dead-letter, in their order.
-func singles(u *modelUnit, effects []broker.Effect) (dead []*modelMessage) {
+func singles(u *modelUnit, effects []model.Effect) (dead []*modelMessage) {
 	for i, e := range effects {
-		if e.Kind == broker.EffectDeadLetter && !slices.Contains(dead, u.msgs[e.Index]) && !deferredLater(effects[i:], e.Index) {
+		if e.Kind == model.EffectDeadLetter && !slices.Contains(dead, u.msgs[e.Index]) && !deferredLater(effects[i:], e.Index) {
 			dead = append(dead, u.msgs[e.Index])
 		}
 	}
@@ -195,16 +196,16 @@ const (
 
 // refuses reports whether one of the effects is impossible. Groups that other units of the same turn hold count as
 // locked for the whole turn.
-func (u *modelUnit) refuses(effects []broker.Effect) refusal {
+func (u *modelUnit) refuses(effects []model.Effect) refusal {
 	m := u.reader.queue.m
 	foreign := func(group string) bool { return group != u.unit.Group && m.busy[group] }
 	parks, moved := map[*modelSide]bool{}, map[*modelSide]bool{} // by earlier effects
 	for _, e := range effects {
 		s := m.side(e.Conversation)
-		if e.Kind == broker.EffectDefer && u.msgs[e.Index].to != nil && deferredLater(effects, e.Index) {
+		if e.Kind == model.EffectDefer && u.msgs[e.Index].to != nil && deferredLater(effects, e.Index) {
 			return illegal
 		}
-		if e.Kind == broker.EffectDeadLetter && u.reader.queue.AfterDeadLetter() == "park" {
+		if e.Kind == model.EffectDeadLetter && u.reader.queue.AfterDeadLetter() == "park" {
 			if to := u.msgs[e.Index].to; to != nil {
 				if parks[to] = true; moved[to] {
 					m.seen["dead letter of what the unit moved"]++
@@ -213,58 +214,58 @@ func (u *modelUnit) refuses(effects []broker.Effect) refusal {
 			}
 		}
 		switch {
-		case e.Kind == broker.EffectBegin:
+		case e.Kind == model.EffectBegin:
 			if !u.reader.queue.joins(e.From, "g:"+e.Group) {
 				m.seen["begin in the group of another service"]++
 				return illegal
 			}
 		case s == nil:
-		case s.ended, e.Kind == broker.EffectSend && (!s.canSend() || s.mute()):
+		case s.ended, e.Kind == model.EffectSend && (!s.canSend() || s.mute()):
 			return illegal
-		case e.Kind != broker.EffectSend && foreign(s.group), e.Kind == broker.EffectMove && foreign("g:"+e.Group):
+		case e.Kind != model.EffectSend && foreign(s.group), e.Kind == model.EffectMove && foreign("g:"+e.Group):
 			return locked
-		case e.Kind == broker.EffectTimer && s.beyond(e.After):
+		case e.Kind == model.EffectTimer && s.beyond(e.After):
 			m.seen["timer beyond the lifetime"]++
 			return illegal
-		case e.Kind == broker.EffectMove && "g:"+e.Group != s.group && (s.holdsUp() || parks[s]):
+		case e.Kind == model.EffectMove && "g:"+e.Group != s.group && (s.holdsUp() || parks[s]):
 			m.seen["move of a parked conversation"]++
 			return illegal
-		case e.Kind == broker.EffectMove && !s.queue.joins(s.service, "g:"+e.Group):
+		case e.Kind == model.EffectMove && !s.queue.joins(s.service, "g:"+e.Group):
 			m.seen["move to the group of another service"]++
 			return illegal
-		case e.Kind == broker.EffectMove:
+		case e.Kind == model.EffectMove:
 			moved[s] = "g:"+e.Group != s.group
 		}
 	}
 	return agreed
 }
 
-func (u *modelUnit) effect(e broker.Effect) {
+func (u *modelUnit) effect(e model.Effect) {
 	m := u.reader.queue.m
 	s := m.side(e.Conversation)
 	m.seen[fmt.Sprintf("effect %d", e.Kind)]++
 	switch e.Kind {
-	case broker.EffectSend:
+	case model.EffectSend:
 		s.say(e.Message.MessageID)
-	case broker.EffectSendTo:
+	case model.EffectSendTo:
 		m.queues[e.Queue].send(u.reader.queue, e.Message)
-	case broker.EffectBegin:
+	case model.EffectBegin:
 		m.begin(e.From, e.Conversation, "g:"+e.Group, e.Lifetime)
-	case broker.EffectEnd:
+	case model.EffectEnd:
 		s.end(e.Code)
-	case broker.EffectMove:
+	case model.EffectMove:
 		s.move("g:" + e.Group)
-	case broker.EffectTimer:
+	case model.EffectTimer:
 		s.timer = m.now.Add(e.After)
-	case broker.EffectCancelTimer:
+	case model.EffectCancelTimer:
 		s.cancelTimer()
-	case broker.EffectPutState, broker.EffectDeleteState:
+	case model.EffectPutState, model.EffectDeleteState:
 		u.reader.queue.put(u.unit.Group, e.Key, string(e.Value))
 	}
 }
 
 // rollback counts a failure of u and decides what follows: dead letter before OFF, OFF before a pause.
-func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
+func (u *modelUnit) rollback(wait time.Duration) model.Consequence {
 	m := u.reader.queue.m
 	q := u.reader.queue
 	m.seen["rollback"]++
@@ -278,11 +279,11 @@ func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
 	waits := u.giveBack()
 	switch {
 	case trip && q.trip():
-		return broker.QueueTurned
+		return model.QueueTurned
 	case trip:
-		return broker.RolledBack
+		return model.RolledBack
 	case alive == 0:
-		return broker.DeadLettered
+		return model.DeadLettered
 	}
 	if wait < 0 {
 		wait = q.Retry.Initial // the random test uses a multiplier of 1 and no jitter
@@ -290,7 +291,7 @@ func (u *modelUnit) rollback(wait time.Duration) broker.Consequence {
 	if wait > 0 && waits {
 		u.pause(m.now.Add(wait))
 	}
-	return broker.RolledBack
+	return model.RolledBack
 }
 
 // isAnotherCrash reports whether the death of u's reader counts for its queue. Leases that were open at the last counted crash belong to that.

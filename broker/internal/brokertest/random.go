@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // randomSteps is how many steps the randomised test makes in all.
@@ -101,7 +102,7 @@ var defaultTTLs = []time.Duration{0, 0, 0, 3 * time.Second, 20 * time.Second}
 type driver struct {
 	t    *rapid.T
 	h    Harness
-	m    *model
+	m    *brokerModel
 	ctx  context.Context
 	stop func()
 
@@ -146,7 +147,7 @@ func newDriver(t testing.TB, r *rapid.T, open New, fair bool) *driver {
 		q.MaxDelivery = rapid.SampledFrom([]int{1, 2, 3, 10}).Draw(r, "delivery limit of "+q.Name)
 	}
 	for _, q := range []*broker.QueueSettings{&home, &sink} { // the other two queues detect no duplicates, so they keep their fast paths
-		q.DetectDuplicates, q.DuplicateWindow = true, broker.LongestDuplicateWindow // longer than a run
+		q.DetectDuplicates, q.DuplicateWindow = true, model.LongestDuplicateWindow // longer than a run
 	}
 	if fair { // only work and home: sink may be set to forward to plain, and a fair queue cannot forward
 		work.Fairness.Key, home.Fairness.Key = tenantKey, tenantKey

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // huntBatches mixes the steps of Hunt with readers that take batches and retry single messages. It is a test of its own, since
@@ -53,12 +53,12 @@ func (d hosts) workInBatches(*rapid.T) {
 		return
 	}
 	r := q.readers[len(q.readers)-1]
-	req := broker.TurnRequest{Top: pick(d, "top", []int{2, 8}), Batch: true, Empty: len(r.slots)}
+	req := model.TurnRequest{Top: pick(d, "top", []int{2, 8}), Batch: true, Empty: len(r.slots)}
 	for slot := range r.slots {
 		req.Free = append(req.Free, slot)
 	}
 	d.played(r, req, 0)
-	req, lost := broker.TurnRequest{Top: 1}, 0
+	req, lost := model.TurnRequest{Top: 1}, 0
 	for _, u := range slices.Concat(r.slots...) {
 		req.Settle = append(req.Settle, d.withRetries(u, d.handlers.settlement(u)))
 	}
@@ -73,10 +73,10 @@ func (d hosts) workInBatches(*rapid.T) {
 }
 
 // withRetries has a commit fail some plain messages alone.
-func (d hosts) withRetries(u *modelUnit, st broker.Settlement) broker.Settlement {
+func (d hosts) withRetries(u *modelUnit, st model.Settlement) model.Settlement {
 	for i := range u.msgs {
-		isSettled := slices.ContainsFunc(st.Effects, func(e broker.Effect) bool { return e.SettlesMessage() && e.Index == i })
-		if st.Verdict == broker.VerdictCommit && u.unit.Group == "" && !isSettled && d.chance("retry", 35) {
+		isSettled := slices.ContainsFunc(st.Effects, func(e model.Effect) bool { return e.SettlesMessage() && e.Index == i })
+		if st.Verdict == model.VerdictCommit && u.unit.Group == "" && !isSettled && d.chance("retry", 35) {
 			st.Effects = append(st.Effects, retry(i, pick(d, "pause", []time.Duration{-1, 0, time.Second})))
 		}
 	}
@@ -84,10 +84,10 @@ func (d hosts) withRetries(u *modelUnit, st broker.Settlement) broker.Settlement
 }
 
 // retryAlone takes the messages that effects retry out of u. Each is rolled back like a unit of its own, after the turn's commits.
-func (u *modelUnit) retryAlone(effects []broker.Effect) (retried []*modelMessage) {
+func (u *modelUnit) retryAlone(effects []model.Effect) (retried []*modelMessage) {
 	m := u.reader.queue.m
 	for index := range u.msgs {
-		at := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectRetry && e.Index == index })
+		at := slices.IndexFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectRetry && e.Index == index })
 		if at < 0 {
 			if len(retried) > 0 {
 				m.returns = append(m.returns, func() { u.reader.queue.rolled = 0 })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // clients has the steps of external senders, dialog clients and administrators.
@@ -162,9 +163,9 @@ func (d clients) say() {
 // end ends a side from outside.
 func (d clients) end() {
 	s := pick(d, "side", d.sides(func(s *modelSide) bool { return !s.ended }))
-	e := broker.Ending{}
+	e := model.Ending{}
 	if d.chance("error", 40) {
-		e = broker.Ending{Code: 127, Text: "enough"}
+		e = model.Ending{Code: 127, Text: "enough"}
 	}
 	err := d.h.Broker.End(d.ctx, s.handle, e, 0)
 	d.note("end %s code %d: %v", s.handle, e.Code, err)

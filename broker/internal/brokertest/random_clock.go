@@ -3,7 +3,7 @@ package brokertest
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // clock has the steps that advance time and run maintenance.
@@ -17,8 +17,8 @@ func (d clock) wait() {
 
 // expire lets so much time pass that sleeping readers lose their leases.
 func (d clock) expire() {
-	d.pass(broker.DefaultLease * 6 / 10)
-	d.pass(broker.DefaultLease * 6 / 10)
+	d.pass(model.DefaultLease * 6 / 10)
+	d.pass(model.DefaultLease * 6 / 10)
 }
 
 func (d clock) pass(by time.Duration) {
@@ -34,7 +34,7 @@ func (d clock) pass(by time.Duration) {
 		case err != nil:
 			d.fail("renew %s: %v", r.r.Name(), err)
 		default:
-			r.leaseEnd = d.m.now.Add(broker.DefaultLease)
+			r.leaseEnd = d.m.now.Add(model.DefaultLease)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // deferral has the steps that defer messages and receive them by number.
@@ -21,18 +22,18 @@ func (msg *modelMessage) defers() {
 }
 
 // deferredLater reports whether the last of effects about message i of the unit defers it.
-func deferredLater(effects []broker.Effect, i int) bool {
+func deferredLater(effects []model.Effect, i int) bool {
 	last := false
 	for _, e := range effects {
-		if e.Index == i && (e.Kind == broker.EffectDefer || e.Kind == broker.EffectDeadLetter) {
-			last = e.Kind == broker.EffectDefer
+		if e.Index == i && (e.Kind == model.EffectDefer || e.Kind == model.EffectDeadLetter) {
+			last = e.Kind == model.EffectDefer
 		}
 	}
 	return last
 }
 
 // setAside defers the messages of u that effects defer.
-func (u *modelUnit) setAside(effects []broker.Effect) {
+func (u *modelUnit) setAside(effects []model.Effect) {
 	for i, msg := range u.msgs {
 		if deferredLater(effects, i) {
 			msg.defers()
@@ -54,18 +55,18 @@ func (d deferral) all() []*modelMessage {
 }
 
 // effects adds defers of single messages to a handler's effects, occasionally invalid ones.
-func (d deferral) effects(u *modelUnit, all []broker.Effect) []broker.Effect {
+func (d deferral) effects(u *modelUnit, all []model.Effect) []model.Effect {
 	if u.msgs[0].to != nil && !d.chance("defer of a conversation", 2) || u.msgs[0].to == nil && !d.chance("defer", 15) {
 		return all
 	}
-	return append(all, broker.Effect{Kind: broker.EffectDefer, Index: d.number("message", len(u.msgs))})
+	return append(all, model.Effect{Kind: model.EffectDefer, Index: d.number("message", len(u.msgs))})
 }
 
 // deferToken defers what a token holds, unless its lock has ended or its conversation forbids it.
 func (d deferral) deferToken() {
 	r := pick(d.driver, "token", d.receivers.tokens())
 	u := r.slots[len(r.slots)-1][0]
-	st := broker.Settlement{Unit: u.unit, Verdict: broker.VerdictDefer}
+	st := model.Settlement{Unit: u.unit, Verdict: model.VerdictDefer}
 	d.touch(r.queue.Name)
 	got, err := d.h.Broker.Settle(d.ctx, r.queue.Name, r.r.(token).id, st)
 	d.note("defer %v under a token: %d, %v", unitNames(u.unit), got.Consequence, err)
@@ -76,7 +77,7 @@ func (d deferral) deferToken() {
 			d.fail("defer %v of a conversation: %v", u.msgs[0], err)
 		}
 	default:
-		d.hosts.settled(r, []broker.Settlement{st}, []broker.SettleResult{{Consequence: got.Consequence, Err: err}}, 0)
+		d.hosts.settled(r, []model.Settlement{st}, []model.SettleResult{{Consequence: got.Consequence, Err: err}}, 0)
 		r.forget()
 	}
 }
@@ -105,7 +106,7 @@ func (d *driver) several(what string, of []*modelMessage, number func(*modelMess
 func (d deferral) take(q *modelQueue, wanted []*modelMessage, numbers []int64, wrong bool) (readers []*modelReader) {
 	d.touch(q.Name)
 	lock := pick(d.driver, "lock", []time.Duration{3 * time.Second, 20 * time.Second})
-	got, err := d.h.Broker.Receive(d.ctx, q.Name, broker.ReceiveOptions{Numbers: numbers, Lock: lock})
+	got, err := d.h.Broker.Receive(d.ctx, q.Name, model.ReceiveOptions{Numbers: numbers, Lock: lock})
 	d.note("receive %v of %s for %v: %v, %v", numbers, q.Name, lock, deliveryNames(got), err)
 	if !q.status.CanReceive() {
 		if !errors.Is(err, broker.ErrQueueDisabled) {
@@ -148,7 +149,7 @@ func (d deferral) finish() {
 	for _, r := range d.take(one.queue, []*modelMessage{one}, []int64{one.number}, false) {
 		st := commit(r.slots[0][0].unit)
 		res, err := d.h.Broker.Settle(d.ctx, one.queue.Name, r.r.(token).id, st)
-		d.hosts.settled(r, []broker.Settlement{st}, []broker.SettleResult{{Consequence: res.Consequence, Err: err}}, 0)
+		d.hosts.settled(r, []model.Settlement{st}, []model.SettleResult{{Consequence: res.Consequence, Err: err}}, 0)
 		r.forget()
 	}
 }

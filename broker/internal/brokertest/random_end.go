@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // rest has the steps that finish a run.
@@ -36,7 +37,7 @@ func (d rest) finish() {
 		d.tidy()
 	}
 	for _, s := range d.sides(func(s *modelSide) bool { return !s.ended }) {
-		if err := d.h.Broker.End(d.ctx, s.handle, broker.Ending{}, 0); err != nil {
+		if err := d.h.Broker.End(d.ctx, s.handle, model.Ending{}, 0); err != nil {
 			d.fail("end %s: %v", s.handle, err)
 		}
 		s.end(0)
@@ -79,13 +80,13 @@ func (d rest) serve(q *modelQueue) {
 		}
 		q.on()
 	}
-	br, err := d.h.Broker.OpenReader(d.ctx, q.Name, broker.ReaderOptions{Slots: 4, Limit: 1000})
+	br, err := d.h.Broker.OpenReader(d.ctx, q.Name, model.ReaderOptions{Slots: 4, Limit: 1000})
 	if err != nil || br == nil {
 		d.fail("open a reader on %s: %v", q.Name, err)
 	}
 	r := q.register(br)
 	for range 1000 {
-		var req broker.TurnRequest
+		var req model.TurnRequest
 		for i, slot := range r.slots {
 			for _, u := range slot {
 				req.Settle = append(req.Settle, commit(u.unit))
@@ -143,7 +144,7 @@ func (d rest) nothingLeft() {
 		}
 		left := len(snap.Locks) + len(snap.Ready) + len(snap.Retry) + len(snap.Readers) + len(snap.Timers) + len(snap.Conversations)
 		for _, m := range snap.Messages {
-			if m.Place != broker.PlaceDead && m.Place != broker.PlaceTransDead {
+			if m.Place != model.PlaceDead && m.Place != model.PlaceTransDead {
 				left++
 			}
 		}
@@ -152,7 +153,7 @@ func (d rest) nothingLeft() {
 		}
 		trips := 0
 		err = d.h.Broker.Events(d.ctx, broker.EventQuery{}, func(e broker.Event) bool {
-			if e.Queue == name && e.Type == "queue_disabled" && e.Fields["reason"] == broker.DisabledByPoison {
+			if e.Queue == name && e.Type == "queue_disabled" && e.Fields["reason"] == model.DisabledByPoison {
 				trips++
 			}
 			return true

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const flowSteps = 150 // of one run
@@ -33,7 +34,7 @@ type flowPlay struct {
 	m       *flowModel
 	random  *rand.Rand
 	readers []*worker
-	tokens  []broker.Delivery
+	tokens  []model.Delivery
 	sent    int
 	story   []string
 }
@@ -86,14 +87,14 @@ func (p *flowPlay) send() {
 }
 
 // end draws how a unit ends, and plays that in the model.
-func (p *flowPlay) end(u *broker.Unit) broker.Settlement {
+func (p *flowPlay) end(u *model.Unit) model.Settlement {
 	st := choose(p, commit(u), commit(u), commit(u), release(u), failure(u), pause(u, 40*time.Millisecond), deadLetter(u))
 	p.tell("%v ends with verdict %d, pause %v", unitNames(u), st.Verdict, st.Pause)
 	p.m.settle(st)
 	return st
 }
 
-func (p *flowPlay) delivered(units []*broker.Unit) {
+func (p *flowPlay) delivered(units []*model.Unit) {
 	p.e.t.Helper()
 	p.tell("delivered: %v", names(units))
 	p.check(p.m.deliver(units, flowKeys))
@@ -109,7 +110,7 @@ func (p *flowPlay) wantNothingNeglected() {
 // turn settles some units of a reader, and receives until its slots are full or nothing comes.
 func (p *flowPlay) turn() {
 	w := choose(p, p.readers...)
-	req := broker.TurnRequest{Top: choose(p, 1, 1, 3)}
+	req := model.TurnRequest{Top: choose(p, 1, 1, 3)}
 	for slot, units := range w.slots {
 		if len(units) == 0 || p.random.IntN(3) > 0 {
 			req.Free = append(req.Free, slot)
@@ -131,9 +132,9 @@ func (p *flowPlay) turn() {
 
 func (p *flowPlay) receive() {
 	most := 1 + p.random.IntN(3)
-	got, err := p.e.h.Peer.Receive(p.e.ctx, plainQueue, broker.ReceiveOptions{Max: most})
+	got, err := p.e.h.Peer.Receive(p.e.ctx, plainQueue, model.ReceiveOptions{Max: most})
 	p.check(err)
-	var units []*broker.Unit
+	var units []*model.Unit
 	for _, d := range got {
 		units = append(units, d.Unit)
 	}

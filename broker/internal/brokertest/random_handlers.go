@@ -5,19 +5,20 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // handlers draws how units end, and with which effects.
 type handlers struct{ *driver }
 
 // effects draws what a handler stages: at most one effect per conversation, mostly legal ones.
-func (d handlers) effects(u *modelUnit) []broker.Effect {
-	var all []broker.Effect
+func (d handlers) effects(u *modelUnit) []model.Effect {
+	var all []model.Effect
 	q := u.reader.queue
 	if d.chance("send on", 25) {
 		to := pick(d, "to", []string{sinkQueue, plainQueue, workQueue})
-		all = append(all, broker.Effect{
-			Kind: broker.EffectSendTo, Queue: to, Message: broker.Outgoing{MessageID: d.name(), SessionID: d.session(to, "a"), Delay: d.delay(), TTL: d.ttl()},
+		all = append(all, model.Effect{
+			Kind: model.EffectSendTo, Queue: to, Message: broker.Outgoing{MessageID: d.name(), SessionID: d.session(to, "a"), Delay: d.delay(), TTL: d.ttl()},
 		})
 		m := &all[len(all)-1].Message
 		m.Body = []byte(m.MessageID)
@@ -38,9 +39,9 @@ func (d handlers) effects(u *modelUnit) []broker.Effect {
 		used[s] = true
 	}
 	if group := u.unit.Group; group != "" && d.chance("state", 35) {
-		e := broker.Effect{Kind: broker.EffectPutState, Key: pick(d, "key", []string{"a", "b"}), Value: []byte(d.name())}
+		e := model.Effect{Kind: model.EffectPutState, Key: pick(d, "key", []string{"a", "b"}), Value: []byte(d.name())}
 		if d.chance("delete", 30) {
-			e = broker.Effect{Kind: broker.EffectDeleteState, Key: e.Key}
+			e = model.Effect{Kind: model.EffectDeleteState, Key: e.Key}
 		}
 		all = slices.Insert(all, d.number("place", len(all)+1), e)
 	}
@@ -51,12 +52,12 @@ func (d handlers) effects(u *modelUnit) []broker.Effect {
 }
 
 // beginning draws a dialog that a handler begins, perhaps in a group that is there.
-func (d handlers) beginning() broker.Effect {
+func (d handlers) beginning() model.Effect {
 	h, err := d.h.Broker.NewHandle(homeQueue)
 	if err != nil {
 		d.fail("new handle: %v", err)
 	}
-	e := broker.Effect{Kind: broker.EffectBegin, Conversation: h, From: pick(d, "from", []string{homeSvc, spareSvc}), To: workSvc, Contract: broker.ContractDefault, Group: h, Lifetime: d.lifetime()}
+	e := model.Effect{Kind: model.EffectBegin, Conversation: h, From: pick(d, "from", []string{homeSvc, spareSvc}), To: workSvc, Contract: broker.ContractDefault, Group: h, Lifetime: d.lifetime()}
 	if peers := d.sides(func(s *modelSide) bool { return s.initiator }); len(peers) > 0 && d.chance("join", 50) {
 		e.Group = pick(d, "group", peers).group[len("g:"):]
 	}
@@ -64,12 +65,12 @@ func (d handlers) beginning() broker.Effect {
 }
 
 // singles adds dead letters of single messages, before or after the other effects.
-func (d handlers) singles(u *modelUnit, all []broker.Effect) []broker.Effect {
+func (d handlers) singles(u *modelUnit, all []model.Effect) []model.Effect {
 	for range 2 {
 		if !d.chance("single dead letter", 12) {
 			break
 		}
-		e := broker.Effect{Kind: broker.EffectDeadLetter, Index: d.number("message", len(u.msgs)), Reason: "Single"}
+		e := model.Effect{Kind: model.EffectDeadLetter, Index: d.number("message", len(u.msgs)), Reason: "Single"}
 		all = slices.Insert(all, d.number("place", len(all)+1), e)
 	}
 	return all
@@ -79,34 +80,34 @@ func (d handlers) singles(u *modelUnit, all []broker.Effect) []broker.Effect {
 var conversationEffects = []string{"say", "say", "end", "error", "arm", "arm", "cancel", "move", "move"}
 
 // effect draws what a handler does to s.
-func (d handlers) effect(s *modelSide, here []*modelSide) (broker.Effect, bool) {
-	e := broker.Effect{Conversation: s.handle}
+func (d handlers) effect(s *modelSide, here []*modelSide) (model.Effect, bool) {
+	e := model.Effect{Conversation: s.handle}
 	kind := d.likes.effect
 	if d.chance("another effect", 60) {
 		kind = pick(d, "effect", conversationEffects)
 	}
 	switch kind {
 	case "say":
-		e.Kind, e.Message = broker.EffectSend, message(d.name())
+		e.Kind, e.Message = model.EffectSend, message(d.name())
 		return e, s.canSend() || d.chance("send where it cannot be", 30)
 	case "end":
-		e.Kind = broker.EffectEnd
+		e.Kind = model.EffectEnd
 	case "error":
-		e.Kind, e.Code, e.Text = broker.EffectEnd, 12, "no such thing"
+		e.Kind, e.Code, e.Text = model.EffectEnd, 12, "no such thing"
 	case "arm":
-		e.Kind = broker.EffectTimer
+		e.Kind = model.EffectTimer
 		e.After = pick(d, "after", []time.Duration{time.Second, 3 * time.Second})
 	case "cancel":
-		e.Kind = broker.EffectCancelTimer
+		e.Kind = model.EffectCancelTimer
 	case "move":
-		e.Kind = broker.EffectMove
+		e.Kind = model.EffectMove
 		e.Group = here[d.number("to group", len(here))].group[len("g:"):]
 	}
 	return e, true
 }
 
 // settlement draws how a unit of a reader ends. Some first attempts are marked as a canary's.
-func (d handlers) settlement(u *modelUnit) broker.Settlement {
+func (d handlers) settlement(u *modelUnit) model.Settlement {
 	st := d.ending(u)
 	m := &u.unit.Messages[0]
 	st.Trial = m.DeliveryCount == 0 && m.SequenceNumber%4 == 3
@@ -115,7 +116,7 @@ func (d handlers) settlement(u *modelUnit) broker.Settlement {
 
 // ending draws how a unit ends. A unit that may have crashed its host fails more often, because few runs have one and its failure is the rule
 // under test.
-func (d handlers) ending(u *modelUnit) broker.Settlement {
+func (d handlers) ending(u *modelUnit) model.Settlement {
 	verdicts := []string{"commit", "commit", "commit", "fail", "fail", "pause", "dead", "release"}
 	if u.uncertain() {
 		verdicts = []string{"fail", "fail", "commit", "fail", "fail", "pause", "dead", "release"}
@@ -126,7 +127,7 @@ func (d handlers) ending(u *modelUnit) broker.Settlement {
 	case "pause":
 		return pause(u.unit, pick(d, "pause", []time.Duration{0, time.Second, 3 * time.Second}))
 	case "dead":
-		return broker.Settlement{Unit: u.unit, Verdict: broker.VerdictDeadLetter, Reason: "Unwanted"}
+		return model.Settlement{Unit: u.unit, Verdict: model.VerdictDeadLetter, Reason: "Unwanted"}
 	case "release":
 		return release(u.unit)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // hosts has the steps of hosts with readers: they make turns, stall, crash and come back.
@@ -17,7 +18,7 @@ func (d hosts) open() { d.openOn(d.queue("queue")) }
 func (d hosts) openOn(q *modelQueue) {
 	slots := 1 + d.number("slots", 3)
 	b := d.h.Broker
-	r, err := b.OpenReader(d.ctx, q.Name, broker.ReaderOptions{Slots: slots, Limit: 1000})
+	r, err := b.OpenReader(d.ctx, q.Name, model.ReaderOptions{Slots: slots, Limit: 1000})
 	if !q.status.CanReceive() {
 		if !errors.Is(err, broker.ErrQueueDisabled) {
 			d.fail("open a reader on %s, which is off: %v", q.Name, err)
@@ -45,7 +46,7 @@ func (d hosts) crashWithPrefetch() {
 	q := d.m.queues[plainQueue]
 	prefetch := func() {
 		d.openOn(q)
-		d.played(q.readers[len(q.readers)-1], broker.TurnRequest{Top: 1, Free: []int{0, 0}, Empty: 1}, 0)
+		d.played(q.readers[len(q.readers)-1], model.TurnRequest{Top: 1, Free: []int{0, 0}, Empty: 1}, 0)
 	}
 	send := func() { d.clients.sendTo(q) }
 	for _, step := range []func(){send, send, prefetch, d.kill, d.clock.expire, d.clock.keep, prefetch} {
@@ -132,7 +133,7 @@ func (d hosts) lossy() int {
 func (d hosts) turn(lost int) {
 	awake := d.awake()
 	r := pick(d, "reader", awake)
-	req := broker.TurnRequest{Top: pick(d, "top", []int{1, 2, 8})}
+	req := model.TurnRequest{Top: pick(d, "top", []int{1, 2, 8})}
 	left := make([]int, len(r.slots))
 	for i, slot := range r.slots {
 		n := d.number("ended", len(slot)+1)
@@ -156,7 +157,7 @@ func (d hosts) turn(lost int) {
 }
 
 // played makes the turn and plays it in the model.
-func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
+func (d hosts) played(r *modelReader, req model.TurnRequest, lost int) {
 	gone := d.expired(r)
 	rep, err := r.r.Turn(d.ctx, req)
 	d.h.Calm()
@@ -199,19 +200,19 @@ func (d hosts) played(r *modelReader, req broker.TurnRequest, lost int) {
 
 // settled applies the settlements to the model and compares the consequences. After a connection fault the reader may be
 // unsure of a failure's kind, but never of whether it failed.
-func (d hosts) settled(r *modelReader, settle []broker.Settlement, results []broker.SettleResult, lost int) {
+func (d hosts) settled(r *modelReader, settle []model.Settlement, results []model.SettleResult, lost int) {
 	r.queue.hold()
 	for i, res := range results {
-		retries := slices.DeleteFunc(slices.Clone(settle[i].Effects), func(e broker.Effect) bool { return e.Kind != broker.EffectRetry })
-		if res.Consequence == broker.Committed && len(retries) < len(settle[i].Unit.Messages) || res.Consequence == broker.Deferred {
+		retries := slices.DeleteFunc(slices.Clone(settle[i].Effects), func(e model.Effect) bool { return e.Kind != model.EffectRetry })
+		if res.Consequence == model.Committed && len(retries) < len(settle[i].Unit.Messages) || res.Consequence == model.Deferred {
 			r.queue.rolled = 0 // commits are settled first, and a defer counts as one
 		}
 	}
 	for _, i := range settleOrder(settle) {
 		st, got := settle[i], results[i]
 		want := d.unit(r, st.Unit).settle(st)
-		vague := lost > 0 && want != broker.Committed && want != broker.Refused
-		if got.Consequence != want && !vague || (got.Err != nil) != (want == broker.Refused) && !vague {
+		vague := lost > 0 && want != model.Committed && want != model.Refused
+		if got.Consequence != want && !vague || (got.Err != nil) != (want == model.Refused) && !vague {
 			d.fail("settling %v led to %d (%v), want %d", unitNames(st.Unit), got.Consequence, got.Err, want)
 		}
 	}
@@ -219,11 +220,11 @@ func (d hosts) settled(r *modelReader, settle []broker.Settlement, results []bro
 }
 
 // usable counts the offers in free that could be used: an uncertain unit has its slot for itself.
-func usable(r *modelReader, free []int, units []*broker.Unit) int {
+func usable(r *modelReader, free []int, units []*model.Unit) int {
 	n := 0
 	for i, s := range free {
 		alone := len(r.slots[s]) > 0 && r.slots[s][0].uncertain()
-		if !alone || slices.Index(free, s) == i && slices.ContainsFunc(units, func(u *broker.Unit) bool { return u.Slot == s }) {
+		if !alone || slices.Index(free, s) == i && slices.ContainsFunc(units, func(u *model.Unit) bool { return u.Slot == s }) {
 			n++
 		}
 	}
@@ -232,14 +233,14 @@ func usable(r *modelReader, free []int, units []*broker.Unit) int {
 
 // settleOrder is the order in which a turn settles, which is an implementation detail: plain units that commit, groups
 // that commit, everything else.
-func settleOrder(all []broker.Settlement) []int {
+func settleOrder(all []model.Settlement) []int {
 	order := make([]int, len(all))
 	for i := range order {
 		order[i] = i
 	}
-	rank := func(st broker.Settlement) int {
+	rank := func(st model.Settlement) int {
 		switch {
-		case st.Verdict != broker.VerdictCommit:
+		case st.Verdict != model.VerdictCommit:
 			return 2
 		case st.Unit.Group != "":
 			return 1
@@ -251,7 +252,7 @@ func settleOrder(all []broker.Settlement) []int {
 }
 
 // tell adds a turn to the step log.
-func (d hosts) tell(r *modelReader, req broker.TurnRequest, rep broker.TurnReply, err error) {
+func (d hosts) tell(r *modelReader, req model.TurnRequest, rep model.TurnReply, err error) {
 	d.note("turn of %s, free %v, top %d: %v", r.r.Name(), req.Free, req.Top, err)
 	for i, st := range req.Settle {
 		got := "?"
@@ -272,7 +273,7 @@ func (d hosts) tell(r *modelReader, req broker.TurnRequest, rep broker.TurnReply
 }
 
 // unit finds the model's unit.
-func (d hosts) unit(r *modelReader, u *broker.Unit) *modelUnit {
+func (d hosts) unit(r *modelReader, u *model.Unit) *modelUnit {
 	i := slices.IndexFunc(r.slots[u.Slot], func(m *modelUnit) bool { return m.unit == u })
 	if i < 0 {
 		panic(fmt.Sprintf("unit %v is not in its slot", unitNames(u)))

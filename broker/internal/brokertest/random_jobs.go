@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -61,7 +62,7 @@ func newJobRun(e *env, seed uint64, seen map[string]int) *jobRun {
 		pause := oneOf(r, 0, 3*time.Second, 3*time.Second)
 		q.Retry, q.MaxDelivery = broker.Retry{Initial: pause, Max: pause, Multiplier: 1}, oneOf(r, 1, 2, 3)
 		q.Jobs = broker.JobSettings{Retention: oneOf(r, 5*time.Second, time.Minute), MaxFinished: oneOf(r, 3, 100), MaxWait: oneOf(r, 3*time.Second, time.Hour)}
-		q.Compression, q.LockDuration = oneOf(r, "", broker.CompressionZstd), 5500*time.Millisecond
+		q.Compression, q.LockDuration = oneOf(r, "", model.CompressionZstd), 5500*time.Millisecond
 		q.RateLimit = oneOf(r, broker.RateLimit{}, broker.RateLimit{}, broker.RateLimit{Rate: perSecond(1), Burst: 2})
 		q.Fairness = oneOf(r, broker.Fairness{}, broker.Fairness{}, broker.Fairness{Key: tenantKey}, broker.Fairness{Key: tenantKey, MaxConcurrency: 1})
 		r.m.settings = *q
@@ -117,7 +118,7 @@ func (r *jobRun) finish() {
 		}
 		r.do(func() { r.takeBy(r.hosts[0], longLease) })
 		for _, job := range r.m.withStatus(broker.JobRunning) {
-			r.do(func() { r.settle(job, broker.VerdictCommit) })
+			r.do(func() { r.settle(job, model.VerdictCommit) })
 		}
 		r.do(func() { r.advance(2 * time.Second) })
 	}
@@ -287,11 +288,11 @@ func (r *jobRun) operate() {
 // consumeDeadLetter receives one from the DLQ and completes or releases it. Its job may be cancelled in between.
 func (r *jobRun) consumeDeadLetter() {
 	path := broker.FormatDeadLetterPath(jobQueue)
-	got, err := r.h.Broker.Receive(r.ctx, path, broker.ReceiveOptions{Max: 1})
+	got, err := r.h.Broker.Receive(r.ctx, path, model.ReceiveOptions{Max: 1})
 	if r.base.must(err); len(got) == 0 {
 		return
 	}
-	job, cancels, verdict := r.jobOf(got[0].Unit), r.rng.IntN(2) == 0, oneOf(r, broker.VerdictCommit, broker.VerdictRelease)
+	job, cancels, verdict := r.jobOf(got[0].Unit), r.rng.IntN(2) == 0, oneOf(r, model.VerdictCommit, model.VerdictRelease)
 	r.note("receive the dead letter of %s, cancel %v, verdict %v", job.uid, cancels, verdict)
 	if cancels {
 		r.must(r.CancelJob(r.ctx, jobQueue, job.id, job.uid))
@@ -299,8 +300,8 @@ func (r *jobRun) consumeDeadLetter() {
 		r.m.cancel(job)
 		job.holder = nil
 	}
-	_, err = r.h.Broker.Settle(r.ctx, path, got[0].Token, broker.Settlement{Verdict: verdict})
-	if r.base.must(err); verdict == broker.VerdictCommit {
+	_, err = r.h.Broker.Settle(r.ctx, path, got[0].Token, model.Settlement{Verdict: verdict})
+	if r.base.must(err); verdict == model.VerdictCommit {
 		r.m.remove(job)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Leases of the hosts of a jobRun. The clock moves in whole seconds, so it never stops exactly when a lease expires.
@@ -19,15 +20,15 @@ const (
 type jobHolder struct {
 	host  *worker
 	token string
-	unit  *broker.Unit
+	unit  *model.Unit
 	until time.Time
 }
 
 func (r *jobRun) openHost(slots int, lease time.Duration) *worker {
-	return r.env.openWith(r.h.Broker, jobQueue, broker.ReaderOptions{Slots: slots, Limit: 1000, Lease: lease, Inbox: r.inbox})
+	return r.env.openWith(r.h.Broker, jobQueue, model.ReaderOptions{Slots: slots, Limit: 1000, Lease: lease, Inbox: r.inbox})
 }
 
-func (r *jobRun) jobOf(u *broker.Unit) *modelJob {
+func (r *jobRun) jobOf(u *model.Unit) *modelJob {
 	found := r.m.where(func(j *modelJob) bool { return j.uid == u.Messages[0].JobUID })
 	if len(found) != 1 || len(u.Messages) != 1 {
 		r.t.Fatalf("the delivery %+v is of no job", u.Messages)
@@ -41,7 +42,7 @@ func (r *jobRun) take() {
 		r.takeBy(r.openHost(1, shortLease), shortLease)
 	case kind == 1 && !r.inbox:
 		r.note("an external consumer receives")
-		got, err := r.h.Broker.Receive(r.ctx, jobQueue, broker.ReceiveOptions{Max: 2})
+		got, err := r.h.Broker.Receive(r.ctx, jobQueue, model.ReceiveOptions{Max: 2})
 		r.base.must(err)
 		for _, d := range got {
 			r.delivered(&jobHolder{token: d.Token, unit: d.Unit, until: r.m.now.Add(r.m.settings.LockDuration)})
@@ -66,7 +67,7 @@ func (r *jobRun) delivered(by *jobHolder) {
 	job, m := r.jobOf(by.unit), &by.unit.Messages[0]
 	r.note("  gets %s", job.uid)
 	r.equal("status, at max_concurrency, body and cancel mark of the delivered job",
-		[]any{job.status, r.m.atLimit(job), string(m.Body), m.Properties[broker.PropertyCancelled] != ""}, []any{broker.JobQueued, false, job.body, job.cancelling})
+		[]any{job.status, r.m.atLimit(job), string(m.Body), m.Properties[model.PropertyCancelled] != ""}, []any{broker.JobQueued, false, job.body, job.cancelling})
 	job.status, job.holder, job.inDoubt = broker.JobRunning, by, r.inbox
 	r.m.hadInbox = r.inbox
 	job.attempts++
@@ -91,9 +92,9 @@ func (r *jobRun) settleHeld() {
 		r.note("the database commits %s, and its host dies", job.uid)
 		job.committed = true
 	}
-	verdicts := []broker.Verdict{broker.VerdictCommit, broker.VerdictCommit, broker.VerdictRollback, broker.VerdictRollback, broker.VerdictDeadLetter, broker.VerdictRelease}
+	verdicts := []model.Verdict{model.VerdictCommit, model.VerdictCommit, model.VerdictRollback, model.VerdictRollback, model.VerdictDeadLetter, model.VerdictRelease}
 	if job.holder.host != nil {
-		verdicts = append(verdicts, broker.VerdictPostpone)
+		verdicts = append(verdicts, model.VerdictPostpone)
 	}
 	r.settle(job, oneOf(r, verdicts...))
 }
@@ -104,26 +105,26 @@ func (r *jobRun) dying(job *modelJob) bool {
 }
 
 // settle ends an attempt. A commit has a result and a send, and may start another job.
-func (r *jobRun) settle(job *modelJob, verdict broker.Verdict) {
+func (r *jobRun) settle(job *modelJob, verdict model.Verdict) {
 	if r.dying(job) {
 		return
 	}
-	if job.committed && verdict != broker.VerdictRelease {
-		verdict = broker.VerdictCommit // the inbox has recorded the message, so no handler runs
+	if job.committed && verdict != model.VerdictRelease {
+		verdict = model.VerdictCommit // the inbox has recorded the message, so no handler runs
 	}
 	st, value := failure(job.holder.unit), fmt.Sprint("result ", r.m.step)
 	st.Verdict, st.Reason = verdict, "Unwanted"
-	st.JobCancelled = verdict == broker.VerdictRelease && job.cancelling && !job.committed && r.rng.IntN(2) == 0
+	st.JobCancelled = verdict == model.VerdictRelease && job.cancelling && !job.committed && r.rng.IntN(2) == 0
 	r.note("settle %s with verdict %v, cancel seen %v", job.uid, verdict, st.JobCancelled)
 	var next broker.Outgoing
 	switch verdict {
-	case broker.VerdictPostpone:
+	case model.VerdictPostpone:
 		st.Pause = 2 * time.Second
-	case broker.VerdictCommit:
+	case model.VerdictCommit:
 		st = commit(st.Unit, result(value), sendTo(effectQueue, value))
 		if r.m.step < jobRunSteps && r.rng.IntN(3) == 0 {
 			next = r.outgoing(true)
-			st.Effects = append(st.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: jobQueue, Message: next})
+			st.Effects = append(st.Effects, model.Effect{Kind: model.EffectSendTo, Queue: jobQueue, Message: next})
 		}
 	}
 	if by := job.holder; by.host != nil {
@@ -131,23 +132,23 @@ func (r *jobRun) settle(job *modelJob, verdict broker.Verdict) {
 	} else if _, err := r.h.Broker.Settle(r.ctx, jobQueue, by.token, st); !job.cancelling || !errors.Is(err, broker.ErrJobCancelled) {
 		r.base.must(err)
 	}
-	if st.JobCancelled || verdict == broker.VerdictRollback || verdict == broker.VerdictDeadLetter {
+	if st.JobCancelled || verdict == model.VerdictRollback || verdict == model.VerdictDeadLetter {
 		job.inDoubt = false
 	}
 	switch {
 	case job.cancelling && !job.inDoubt:
 		r.m.end(job, broker.JobCancelled)
-	case verdict == broker.VerdictCommit:
+	case verdict == model.VerdictCommit:
 		job.result, job.committed = value, r.inbox
 		r.m.effects++
 		if r.m.end(job, broker.JobCompleted); next.MessageID != "" {
 			r.m.start(next)
 		}
-	case verdict == broker.VerdictRollback:
+	case verdict == model.VerdictRollback:
 		r.m.fail(job, r.m.settings.Retry.Initial)
-	case verdict == broker.VerdictDeadLetter:
+	case verdict == model.VerdictDeadLetter:
 		r.m.bury(job)
-	case verdict == broker.VerdictPostpone:
+	case verdict == model.VerdictPostpone:
 		job.postponed = true
 		r.m.backOff(job, st.Pause)
 	default:
@@ -156,11 +157,11 @@ func (r *jobRun) settle(job *modelJob, verdict broker.Verdict) {
 }
 
 func (r *jobRun) reportBy(by *jobHolder, progress string) error {
-	report := broker.JobReport{Token: by.token, Progress: []byte(progress)}
+	report := model.JobReport{Token: by.token, Progress: []byte(progress)}
 	if by.host != nil {
 		report.Reader, report.ID = by.host.r.Name(), by.unit.Messages[0].MessageID
 	}
-	answers, err := r.ReportJobs(r.ctx, jobQueue, []broker.JobReport{report})
+	answers, err := r.ReportJobs(r.ctx, jobQueue, []model.JobReport{report})
 	r.base.must(err)
 	return answers[0]
 }
@@ -187,7 +188,7 @@ func (r *jobRun) commitLate() {
 	st := commit(by.unit, result("late"), sendTo(effectQueue, "late"))
 	var err error
 	if by.host != nil {
-		_, err = by.host.turn(broker.TurnRequest{Settle: []broker.Settlement{st}})
+		_, err = by.host.turn(model.TurnRequest{Settle: []model.Settlement{st}})
 	} else {
 		_, err = r.h.Broker.Settle(r.ctx, jobQueue, by.token, st)
 	}

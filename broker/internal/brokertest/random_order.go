@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // orderCasesReal and orderCasesEmbedded are how many cases each server runs. The embedded one, whose Lua is slow, gets fewer.
@@ -50,7 +51,7 @@ type talk struct {
 	err      bool          // its Error waits
 	seq      []string      // the sequenced messages that wait
 	ended    bool          // the far side ended
-	held     *broker.Unit
+	held     *model.Unit
 }
 
 // next is what waits, in receive order.
@@ -200,18 +201,18 @@ func (p *orderPlay) settleOne() {
 		return
 	}
 	u := w.slots[slot][0]
-	st := rapid.SampledFrom([]func(*broker.Unit) broker.Settlement{
-		func(u *broker.Unit) broker.Settlement { return commit(u) }, failure, release,
+	st := rapid.SampledFrom([]func(*model.Unit) model.Settlement{
+		func(u *model.Unit) model.Settlement { return commit(u) }, failure, release,
 	}).Draw(p.r, "verdict")(u)
 	var free []int
 	if rapid.Bool().Draw(p.r, "hand over") {
 		free = []int{slot}
 	}
-	p.turn(w, []broker.Settlement{st}, free)
+	p.turn(w, []model.Settlement{st}, free)
 }
 
 // turn makes one turn and checks what it delivers.
-func (p *orderPlay) turn(w *worker, settle []broker.Settlement, free []int) int {
+func (p *orderPlay) turn(w *worker, settle []model.Settlement, free []int) int {
 	empty := 0
 	for _, s := range slices.Compact(slices.Clone(free)) {
 		left := len(w.slots[s])
@@ -225,7 +226,7 @@ func (p *orderPlay) turn(w *worker, settle []broker.Settlement, free []int) int 
 		}
 	}
 	top := rapid.SampledFrom([]int{1, 1, 2, 10}).Draw(p.r, "top")
-	rep, err := w.turn(broker.TurnRequest{Settle: settle, Free: free, Empty: empty, Top: top})
+	rep, err := w.turn(model.TurnRequest{Settle: settle, Free: free, Empty: empty, Top: top})
 	if err != nil {
 		p.e.t.Fatalf("turn: %v", err)
 	}
@@ -239,17 +240,17 @@ func (p *orderPlay) turn(w *worker, settle []broker.Settlement, free []int) int 
 }
 
 // settled applies a settlement's consequence to the expected state.
-func (p *orderPlay) settled(st broker.Settlement) {
+func (p *orderPlay) settled(st model.Settlement) {
 	c := p.talkOf(st.Unit)
 	c.held = nil
-	if st.Verdict != broker.VerdictCommit {
+	if st.Verdict != model.VerdictCommit {
 		c.back(unitNames(st.Unit))
 	}
 	p.tell("%v is settled with verdict %d", unitNames(st.Unit), st.Verdict)
 }
 
 // got checks one unit.
-func (p *orderPlay) got(u *broker.Unit) {
+func (p *orderPlay) got(u *model.Unit) {
 	c, ids := p.talkOf(u), unitNames(u)
 	p.tell("%v is handed out", ids)
 	want := c.next()
@@ -260,7 +261,7 @@ func (p *orderPlay) got(u *broker.Unit) {
 	c.held = u
 }
 
-func (p *orderPlay) talkOf(u *broker.Unit) *talk {
+func (p *orderPlay) talkOf(u *model.Unit) *talk {
 	for _, c := range p.talks {
 		if c.to == u.Messages[0].Conversation {
 			return c
@@ -276,7 +277,7 @@ func (p *orderPlay) finish() {
 		n := 0
 		for _, w := range p.readers {
 			for slot := range w.slots {
-				var settle []broker.Settlement
+				var settle []model.Settlement
 				if len(w.slots[slot]) > 0 {
 					settle = append(settle, commit(w.slots[slot][0]))
 				}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // receivers take messages under lock tokens.
@@ -13,8 +14,8 @@ type receivers struct{ *driver }
 
 // token is the holder of one message under a lock token: a reader of its own that takes nothing more and makes no turns.
 type token struct {
-	broker.Reader // nil: only the method Name is implemented
-	id            string
+	model.Reader // nil: only the method Name is implemented
+	id           string
 }
 
 // Name returns the token's reader name in a snapshot.
@@ -32,7 +33,7 @@ func (d receivers) receive() {
 	d.clock.keep() // a receive promotes due work first, and the model must see the result before any of it is received
 	d.compare()
 	d.touch(q.Name)
-	opt := broker.ReceiveOptions{Max: 1 + d.number("greatest number", 4), Top: 1, Lock: pick(d, "lock", []time.Duration{0, 3 * time.Second, 20 * time.Second})}
+	opt := model.ReceiveOptions{Max: 1 + d.number("greatest number", 4), Top: 1, Lock: pick(d, "lock", []time.Duration{0, 3 * time.Second, 20 * time.Second})}
 	got, err := d.h.Broker.Receive(d.ctx, q.Name, opt)
 	d.note("receive %v of %s for %v: %v, %v", deliveryNames(got), q.Name, opt.Lock, opt.Max, err)
 	for _, r := range d.readers(func(r *modelReader) bool { return r.queue == q && d.expired(r) }) {
@@ -75,7 +76,7 @@ func (d receivers) settleToken() {
 	if d.lostToken(r, err) {
 		return
 	}
-	d.hosts.settled(r, []broker.Settlement{st}, []broker.SettleResult{{Consequence: got.Consequence, Err: err}}, 0)
+	d.hosts.settled(r, []model.Settlement{st}, []model.SettleResult{{Consequence: got.Consequence, Err: err}}, 0)
 	r.forget()
 	d.m.seen["token settled"]++
 }

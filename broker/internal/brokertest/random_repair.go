@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // repair has the steps of a host whose handler reads dead letters.
@@ -17,7 +18,7 @@ func (d repair) handle() {
 	d.clock.keep() // so that backoffs end
 	d.compare()
 	d.touch(allQueues...)
-	r, err := d.h.Broker.OpenReader(d.ctx, broker.FormatDeadLetterPath(q.Name), broker.ReaderOptions{Slots: 1})
+	r, err := d.h.Broker.OpenReader(d.ctx, broker.FormatDeadLetterPath(q.Name), model.ReaderOptions{Slots: 1})
 	if q.status == broker.QueueDisabled && errors.Is(err, broker.ErrQueueDisabled) {
 		return
 	}
@@ -34,8 +35,8 @@ func (d repair) handle() {
 }
 
 // take receives a dead letter of q; nil if all are in backoff.
-func (d repair) take(q *modelQueue, r broker.Reader) *broker.Unit {
-	rep, err := r.Turn(d.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+func (d repair) take(q *modelQueue, r model.Reader) *model.Unit {
+	rep, err := r.Turn(d.ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	if err != nil || len(rep.Units) > 1 {
 		d.fail("receive a dead letter of %s: %d units, %v", q.Name, len(rep.Units), err)
 	}
@@ -50,30 +51,30 @@ func (d repair) take(q *modelQueue, r broker.Reader) *broker.Unit {
 	return nil
 }
 
-func (d repair) settle(q *modelQueue, r broker.Reader, u *broker.Unit) {
+func (d repair) settle(q *modelQueue, r model.Reader, u *model.Unit) {
 	msg, err := q.identify(u.Messages[0], "")
 	if err != nil || msg.fate != dead || msg.due.After(d.m.now) {
 		d.fail("%v, which rests until %v, was handed out as a dead letter of %s: %v", msg, msg.due, q.Name, err)
 	}
-	st, want := failure(u), broker.RolledBack
+	st, want := failure(u), model.RolledBack
 	switch pick(d.driver, "repair", []string{"yes", "yes", "no", "bury"}) {
 	case "yes":
 		out := message(d.name())
-		st, want = commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: q.Name, Message: out}), broker.Committed
+		st, want = commit(u, model.Effect{Kind: model.EffectSendTo, Queue: q.Name, Message: out}), model.Committed
 		msg.fate = done
 		q.unblock(func(o *modelMessage) bool { return o == msg })
 		q.send(q, out)
 		d.m.seen["dead letter repaired"]++
 	case "bury":
-		st, want = deadLetter(u), broker.Refused
+		st, want = deadLetter(u), model.Refused
 	}
-	if want != broker.Committed {
+	if want != model.Committed {
 		msg.due = d.m.now.Add(min(max(d.m.now.Sub(u.Messages[0].Dead.At), time.Second), 5*time.Minute))
 	}
 	if d.chance("lost reply", 20) {
 		d.h.LoseReply(0, 1)
 	}
-	rep, err := r.Turn(d.ctx, broker.TurnRequest{Settle: []broker.Settlement{st}})
+	rep, err := r.Turn(d.ctx, model.TurnRequest{Settle: []model.Settlement{st}})
 	d.h.Calm()
 	d.note("handle %v, a dead letter of %s: %v, %+v", msg, q.Name, err, rep.Results)
 	if err != nil || rep.Results[0].Consequence != want {

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // single has the steps that remove single messages from their queues.
@@ -66,7 +67,7 @@ func (d single) rests(msg *modelMessage) bool {
 		d.fail("snapshot of %s: %v", msg.queue.Name, err)
 	}
 	for i := range snap.Messages {
-		if m := &snap.Messages[i]; m.SequenceNumber == msg.number && m.Place == broker.PlaceRetry {
+		if m := &snap.Messages[i]; m.SequenceNumber == msg.number && m.Place == model.PlaceRetry {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // abandonRules test the property changes that a receiver makes when it abandons a delivery.
@@ -18,7 +19,7 @@ var abandonRules = []test{
 		e.send(plainQueue, "m", "other")
 		st := pause(nil, time.Hour)
 		st.Properties = map[string]string{"k": "v"}
-		e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, st, broker.RolledBack)
+		e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, st, model.RolledBack)
 		e.equal("other", e.drainAll(plainQueue), "[other]")
 		e.advance(time.Hour)
 		e.equal("rested", e.token.take(plainQueue, 1, "m")[0].Unit.Messages[0].Properties, "map[k:v]")
@@ -26,7 +27,7 @@ var abandonRules = []test{
 }
 
 // abandoning is a rollback that changes properties, of which the first is a number.
-func abandoning(number string, props ...string) broker.Settlement {
+func abandoning(number string, props ...string) model.Settlement {
 	st := failure(nil)
 	st.Properties, st.PropertyTypes = map[string]string{"n": number}, map[string]broker.PropertyType{"n": broker.PropertyInteger}
 	for i := 0; i < len(props); i += 2 {
@@ -55,11 +56,11 @@ func (e *env) has(what string, m *broker.Message, want string) {
 
 func changedProperties(e *env) {
 	seq := e.propertied(plainQueue, "m")
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7", "a", "one"), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7", "a", "one"), model.RolledBack)
 	e.audit()
 	d := e.token.take(plainQueue, 1, "m")[0]
 	e.has("received", &d.Unit.Messages[0], "map[a:one b&:=|,% n:7]")
-	e.token.settle(plainQueue, d.Token, abandoning("8", "c", "&,"), broker.RolledBack)
+	e.token.settle(plainQueue, d.Token, abandoning("8", "c", "&,"), model.RolledBack)
 	all, err := e.h.Broker.Peek(e.ctx, plainQueue, 0, 1)
 	if err != nil {
 		e.t.Fatal(err)
@@ -74,16 +75,16 @@ func changedProperties(e *env) {
 	e.token.putAside(plainQueue, "m")
 	d = e.token.recall(plainQueue, "m", seq)[0]
 	e.has("received by its number", &d.Unit.Messages[0], "map[a:one b&:=|,% c:&, n:8]")
-	e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+	e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 	e.equal("attempts kept", e.snapshot(plainQueue).Attempts, 0)
 	e.audit()
 }
 
 func changedDies(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery, q.DeadLetterTTL = 2, true })
-	abandon := func(id string) broker.Settlement {
+	abandon := func(id string) model.Settlement {
 		e.t.Helper()
-		e.token.settle(plainQueue, e.token.take(plainQueue, 1, id)[0].Token, abandoning("1", "a", "one"), broker.RolledBack)
+		e.token.settle(plainQueue, e.token.take(plainQueue, 1, id)[0].Token, abandoning("1", "a", "one"), model.RolledBack)
 		return abandoning("2")
 	}
 	var seqs []int64
@@ -99,11 +100,11 @@ func changedDies(e *env) {
 		d := e.token.take(plainQueue, 1, how)[0]
 		switch how {
 		case "limit":
-			e.token.settle(plainQueue, d.Token, last, broker.DeadLettered)
+			e.token.settle(plainQueue, d.Token, last, model.DeadLettered)
 		case "asked":
-			e.token.settle(plainQueue, d.Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "R"}, broker.DeadLettered)
+			e.token.settle(plainQueue, d.Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "R"}, model.DeadLettered)
 		case "single":
-			e.token.settle(plainQueue, d.Token, commit(d.Unit, bury(0, "R")), broker.Committed)
+			e.token.settle(plainQueue, d.Token, commit(d.Unit, bury(0, "R")), model.Committed)
 		}
 	}
 	e.living(plainQueue, time.Minute, "old")
@@ -126,7 +127,7 @@ func changedDies(e *env) {
 func removedProperties(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 4 })
 	e.propertied(plainQueue, "m")
-	abandon := func(want string, change func(*broker.Settlement), to broker.Consequence) {
+	abandon := func(want string, change func(*model.Settlement), to model.Consequence) {
 		e.t.Helper()
 		d := e.token.take(plainQueue, 1, "m")[0]
 		e.has("received", &d.Unit.Messages[0], want)
@@ -135,15 +136,15 @@ func removedProperties(e *env) {
 		e.token.settle(plainQueue, d.Token, st, to)
 		e.audit()
 	}
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7"), broker.RolledBack)
-	abandon("map[a:1 b&:=|,% n:7]", func(st *broker.Settlement) { st.Removed = []string{"b&", "a", "never"} }, broker.RolledBack)
-	abandon("map[n:7]", func(st *broker.Settlement) { *st = abandoning("8", "b&", "again") }, broker.RolledBack)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7"), model.RolledBack)
+	abandon("map[a:1 b&:=|,% n:7]", func(st *model.Settlement) { st.Removed = []string{"b&", "a", "never"} }, model.RolledBack)
+	abandon("map[n:7]", func(st *model.Settlement) { *st = abandoning("8", "b&", "again") }, model.RolledBack)
 	all, err := e.h.Broker.Peek(e.ctx, plainQueue, 0, 1)
 	if err != nil {
 		e.t.Fatal(err)
 	}
 	e.has("peeked", &all[0], "map[b&:again n:8]")
-	abandon("map[b&:again n:8]", func(st *broker.Settlement) { st.Removed = []string{"b&"} }, broker.DeadLettered)
+	abandon("map[b&:again n:8]", func(st *model.Settlement) { st.Removed = []string{"b&"} }, model.DeadLettered)
 	e.has("dead", &e.dead(plainQueue)[0], "map[n:8]")
 	st := failure(nil)
 	st.Removed = []string{"parley.x"}
@@ -157,11 +158,11 @@ func removedProperties(e *env) {
 
 func deadLetterChanges(e *env) {
 	e.propertied(plainQueue, "m")
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7", "kept", "k", "gone", "g"), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, abandoning("7", "kept", "k", "gone", "g"), model.RolledBack)
 	token := e.token.take(plainQueue, 1, "m")[0].Token
-	dead := func(number string, props ...string) broker.Settlement {
+	dead := func(number string, props ...string) model.Settlement {
 		st := abandoning(number, props...)
-		st.Verdict, st.Reason, st.Removed = broker.VerdictDeadLetter, "Bad", []string{"a", "gone"}
+		st.Verdict, st.Reason, st.Removed = model.VerdictDeadLetter, "Bad", []string{"a", "gone"}
 		return st
 	}
 	_, err := e.h.Broker.Settle(e.ctx, plainQueue, token, dead("8", "parley.x", "y"))
@@ -169,7 +170,7 @@ func deadLetterChanges(e *env) {
 	half := strings.Repeat("y", 32<<10-15)
 	_, err = e.h.Broker.Settle(e.ctx, plainQueue, token, dead("8", "x", half, "y", half))
 	e.wantErr("too large together", err, broker.ErrHeaderSize)
-	e.token.settle(plainQueue, token, dead("8", "why", "|&"), broker.DeadLettered)
+	e.token.settle(plainQueue, token, dead("8", "why", "|&"), model.DeadLettered)
 	e.equal("properties", e.dead(plainQueue)[0].Properties, "map[b&:=|,% kept:k n:8 why:|&]")
 	e.equal("type", e.dead(plainQueue)[0].PropertyTypes["n"], broker.PropertyInteger)
 	e.audit()
@@ -191,11 +192,11 @@ func changesRefused(e *env) {
 	}
 	st := failure(nil)
 	st.Properties = map[string]string{"b": strings.Repeat("y", 31<<10)} // replaces the existing properties
-	e.token.settle(plainQueue, d.Token, st, broker.RolledBack)
+	e.token.settle(plainQueue, d.Token, st, model.RolledBack)
 	e.equal("counted once", e.stored(plainQueue, "m").DeliveryCount, 1)
 	w := e.open(plainQueue, 1)
 	u := w.one("m")
-	_, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{{Unit: u, Verdict: broker.VerdictRollback, Properties: st.Properties}}})
+	_, err := w.turn(model.TurnRequest{Settle: []model.Settlement{{Unit: u, Verdict: model.VerdictRollback, Properties: st.Properties}}})
 	e.wantErr("by a reader", err, broker.ErrInvalid)
 	w.commit(u)
 	e.audit()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // activationRules are the broker's part of activation (the AC rules): what a host may start, how much work there is for it, and the events of external
@@ -60,7 +61,7 @@ var activationRules = []test{
 		e.equal("goes on", calls(e, workQueue), 2)
 	}},
 	{"activation of an unknown queue is refused", func(e *env) {
-		_, err := e.h.Broker.Apply(e.ctx, broker.Definitions{Notify: []broker.EventNotification{{Event: broker.EventQueueActivation, Queue: "nowhere", To: homeSvc}}}, true)
+		_, err := e.h.Broker.Apply(e.ctx, broker.Definitions{Notify: []broker.EventNotification{{Event: model.EventQueueActivation, Queue: "nowhere", To: homeSvc}}}, true)
 		e.wantErr("apply", err, broker.ErrUnknownEntity)
 	}},
 }
@@ -95,9 +96,9 @@ func oneGroupOneReader(e *env) {
 
 // sharedLimit opens readers at two hosts under a limit of seven slots.
 func sharedLimit(e *env) {
-	open := func(b Broker, want int) broker.Reader {
+	open := func(b Broker, want int) model.Reader {
 		e.t.Helper()
-		r, err := b.OpenReader(e.ctx, plainQueue, broker.ReaderOptions{Slots: 4, Limit: 7})
+		r, err := b.OpenReader(e.ctx, plainQueue, model.ReaderOptions{Slots: 4, Limit: 7})
 		if err != nil {
 			e.t.Fatal(err)
 		}
@@ -115,8 +116,8 @@ func sharedLimit(e *env) {
 	open(e.h.Broker, 0)
 	open(e.h.Peer, 0)
 	units := 0
-	for _, r := range []broker.Reader{a, b} {
-		w := &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, r.Slots())}
+	for _, r := range []model.Reader{a, b} {
+		w := &worker{e: e, r: r, top: 1, slots: make([][]*model.Unit, r.Slots())}
 		units += len(w.receive().Units)
 	}
 	e.equal("units at once", units, 7)
@@ -127,7 +128,7 @@ func sharedLimit(e *env) {
 	e.expire() // both hosts are killed
 	open(e.h.Broker, 4)
 	open(e.h.Peer, 3)
-	_, err := a.Turn(e.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+	_, err := a.Turn(e.ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	e.wantErr(fmt.Sprint("a turn of ", a.Name(), ", which was reaped"), err, broker.ErrLockLost)
 }
 
@@ -138,7 +139,7 @@ func oneCall(e *env) {
 	e.send(plainQueue, "p1")
 	e.advance(30 * time.Second)
 	e.equal("quiet", calls(e, plainQueue), 1)
-	ev := e.events(plainQueue, broker.EventQueueActivation)[0]
+	ev := e.events(plainQueue, model.EventQueueActivation)[0]
 	e.equal("waiting", ev.Fields["ready"], 1)
 	e.equal("received", e.drainAll(plainQueue), "[p0 p1]")
 	e.advance(10 * time.Second)
@@ -151,14 +152,14 @@ func oneCall(e *env) {
 // calling turns on queue's activation events, which go to homeQueue.
 func calling(e *env, queue string) {
 	e.t.Helper()
-	e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: broker.EventQueueActivation, Queue: queue, To: homeSvc}}})
+	e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: model.EventQueueActivation, Queue: queue, To: homeSvc}}})
 }
 
 // calls returns how many activation events queue has emitted, each with its message.
 func calls(e *env, queue string) int {
 	e.t.Helper()
 	e.transmitAll(queue)
-	n := len(e.events(queue, broker.EventQueueActivation))
+	n := len(e.events(queue, model.EventQueueActivation))
 	ms, err := e.h.Broker.Peek(e.ctx, homeQueue, 0, 1000)
 	if err != nil {
 		e.t.Fatal(err)
@@ -172,7 +173,7 @@ func calls(e *env, queue string) int {
 		if err := json.Unmarshal(m.Body, &ev); err != nil {
 			e.t.Fatalf("%s: %v", m.Body, err)
 		}
-		if ev.Type == broker.EventQueueActivation && ev.Queue == queue && ev.Namespace != "" {
+		if ev.Type == model.EventQueueActivation && ev.Queue == queue && ev.Namespace != "" {
 			told++
 		}
 	}
@@ -241,11 +242,11 @@ func fromOneConversation(e *env) {
 	c := e.dialog.begin()
 	e.dialog.say(c, "m0")
 	h := e.dialog.target("m0")
-	d, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
+	d, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
 	if err != nil || len(d) != 1 {
 		e.t.Fatalf("receive: %v, %v", d, err)
 	}
-	if _, err := e.h.Broker.Settle(e.ctx, workQueue, d[0].Token, broker.Settlement{Verdict: broker.VerdictCommit}); err != nil {
+	if _, err := e.h.Broker.Settle(e.ctx, workQueue, d[0].Token, model.Settlement{Verdict: model.VerdictCommit}); err != nil {
 		e.t.Fatal(err)
 	}
 	e.dialog.say(c, "m1")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // wakingRules say that whatever makes work deliverable wakes the readers that sleep.
@@ -27,25 +28,25 @@ var wakingRules = []test{
 		})
 	}},
 	{"a rollback wakes a reader", func(e *env) {
-		wakes(e, holding(e, func(w *worker, u *broker.Unit) { w.fail(u) }))
+		wakes(e, holding(e, func(w *worker, u *model.Unit) { w.fail(u) }))
 	}},
 	{"a unit that is given back wakes a reader", func(e *env) {
-		wakes(e, holding(e, func(w *worker, u *broker.Unit) { w.want(broker.Released, release(u)) }))
+		wakes(e, holding(e, func(w *worker, u *model.Unit) { w.want(model.Released, release(u)) }))
 	}},
 	{"a reader that closes wakes another", func(e *env) {
-		wakes(e, holding(e, func(w *worker, _ *broker.Unit) { w.close() }))
+		wakes(e, holding(e, func(w *worker, _ *model.Unit) { w.close() }))
 	}},
 	{"a commit that leaves more wakes a reader", func(e *env) {
-		wakes(e, holding(e, func(w *worker, u *broker.Unit) { w.commit(u) }))
+		wakes(e, holding(e, func(w *worker, u *model.Unit) { w.commit(u) }))
 	}},
 	{"a lost host wakes a reader", func(e *env) {
-		wakes(e, holding(e, func(*worker, *broker.Unit) { e.expire() }))
+		wakes(e, holding(e, func(*worker, *model.Unit) { e.expire() }))
 	}},
 	{"the end of a retry pause wakes a reader", func(e *env) {
 		wakes(e, func() func() {
 			e.sendSession(workQueue, "a", "m")
 			w := e.open(workQueue, 1)
-			w.want(broker.RolledBack, pause(w.one("m"), time.Second))
+			w.want(model.RolledBack, pause(w.one("m"), time.Second))
 			return func() { e.advance(2 * time.Second) }
 		})
 	}},
@@ -62,7 +63,7 @@ var wakingRules = []test{
 		u := w.one("p")
 		wakes(e, func() func() {
 			return func() {
-				w.commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: workQueue, Message: message("m")})
+				w.commit(u, model.Effect{Kind: model.EffectSendTo, Queue: workQueue, Message: message("m")})
 			}
 		})
 	}},
@@ -73,7 +74,7 @@ var wakingRules = []test{
 		before := count()
 		e.died("m")
 		e.until("a wake-up", func() bool { return count() > before })
-		w.want(broker.RolledBack, failure(w.one("m")))
+		w.want(model.RolledBack, failure(w.one("m")))
 		w.none()
 		before = count()
 		e.equal("ready", e.advance(time.Second).Ready, []string{deadPath})
@@ -97,14 +98,14 @@ func wakes(e *env, prepare func() (act func())) {
 	e.t.Helper()
 	count := listen(e, workQueue)
 	act := prepare()
-	lease := broker.ReaderOptions{Slots: 1, Limit: 1000, Lease: time.Hour}
+	lease := model.ReaderOptions{Slots: 1, Limit: 1000, Lease: time.Hour}
 	var w *worker
 	if e.queue(workQueue).Status.CanReceive() {
 		r, err := e.h.Broker.OpenReader(e.ctx, workQueue, lease)
 		if err != nil {
 			e.t.Fatalf("open reader: %v", err)
 		}
-		w = &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, 1)}
+		w = &worker{e: e, r: r, top: 1, slots: make([][]*model.Unit, 1)}
 		w.none()
 		e.equal("asleep after an empty receive", e.snapshot(workQueue).Asleep, true)
 	}
@@ -158,7 +159,7 @@ func listenBy(e *env, queue string, hello func()) func() int {
 }
 
 // holding sets up a locked message followed by another of its session, and then applies act to it.
-func holding(e *env, act func(*worker, *broker.Unit)) func() func() {
+func holding(e *env, act func(*worker, *model.Unit)) func() func() {
 	return func() func() {
 		e.sendSession(workQueue, "a", "m", "more")
 		w := e.open(workQueue, 1)
@@ -174,6 +175,6 @@ func wakeSleepers(e *env) {
 	u := w.one("m")
 	w.none()
 	e.status(workQueue, broker.QueueOff)
-	w.want(broker.Released, release(u))
+	w.want(model.Released, release(u))
 	w.close()
 }

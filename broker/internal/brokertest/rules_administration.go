@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // administrationRules test operators' views and bulk actions.
@@ -78,7 +79,7 @@ func oldestAndHolder(e *env) {
 	e.send(plainQueue, "a")
 	e.advance(1e9)
 	e.send(plainQueue, "b")
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1})
 	if err != nil || len(got) != 1 {
 		e.t.Fatal(got, err)
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // attemptHistoryRules test a dead letter's history of attempts.
@@ -17,7 +17,7 @@ var attemptHistoryRules = []test{
 }
 
 func lastTen(e *env) {
-	const deliveries = broker.MaxAttempts + 3
+	const deliveries = model.MaxAttempts + 3
 	e.limit(deliveries)
 	e.send(plainQueue, "m")
 	w := e.open(plainQueue, 1)
@@ -25,7 +25,7 @@ func lastTen(e *env) {
 		e.h.Advance(time.Second)
 		st := failure(w.one("m"))
 		st.FailText = fmt.Sprintf("%d %s%s", n, strings.Repeat("|,&%", n%4), strings.Repeat("é", 3000))
-		st.Ran = &broker.Ran{Digest: fmt.Sprintf("digest-%d", n), TraceID: fmt.Sprintf("trace-%d", n)}
+		st.Ran = &model.Ran{Digest: fmt.Sprintf("digest-%d", n), TraceID: fmt.Sprintf("trace-%d", n)}
 		w.settle(st)
 		if n == 2 {
 			m, err := e.h.Broker.Peek(e.ctx, plainQueue, 0, 1)
@@ -35,14 +35,14 @@ func lastTen(e *env) {
 		}
 	}
 	d := e.dead(plainQueue)[0].Dead
-	e.equal("attempts", len(d.Attempts), broker.MaxAttempts)
+	e.equal("attempts", len(d.Attempts), model.MaxAttempts)
 	for i, a := range d.Attempts {
-		n := i + 1 + deliveries - broker.MaxAttempts
+		n := i + 1 + deliveries - model.MaxAttempts
 		e.equal("attempt", []any{a.Outcome, a.Digest, a.TraceID, a.Host != "", a.At}, []any{
-			broker.ReasonHandlerError,
-			fmt.Sprintf("digest-%d", n), fmt.Sprintf("trace-%d", n), true, d.At.Add(-time.Duration(broker.MaxAttempts-1-i) * time.Second),
+			model.ReasonHandlerError,
+			fmt.Sprintf("digest-%d", n), fmt.Sprintf("trace-%d", n), true, d.At.Add(-time.Duration(model.MaxAttempts-1-i) * time.Second),
 		})
-		if want := fmt.Sprintf("%d %sé", n, strings.Repeat("|,&%", n%4)); !strings.HasPrefix(a.Text, want) || !utf8.ValidString(a.Text) || len(a.Text) > broker.MaxAttemptText {
+		if want := fmt.Sprintf("%d %sé", n, strings.Repeat("|,&%", n%4)); !strings.HasPrefix(a.Text, want) || !utf8.ValidString(a.Text) || len(a.Text) > model.MaxAttemptText {
 			e.t.Fatalf("the text of attempt %d has %d bytes: %q, want %q first", n, len(a.Text), a.Text, want)
 		}
 	}
@@ -70,7 +70,7 @@ func historyOfWays(e *env) {
 	e.expire()
 	e.lose(3, true)
 	d := e.token.take(plainQueue, 1, "m")[0]
-	e.token.settle(plainQueue, d.Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Mine"}, broker.DeadLettered)
+	e.token.settle(plainQueue, d.Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Mine"}, model.DeadLettered)
 	e.equal("by a receiver", outcomes(e), "[HandlerError HostCrash LeaseLost DeadLettered]")
 	last := e.dead(plainQueue)[0].Dead
 	e.equal("the last", []any{last.Attempts[3].Text, last.Attempts[3].Host != "", strings.HasPrefix(last.LastError, "LeaseLost: ")}, "[Mine true true]")

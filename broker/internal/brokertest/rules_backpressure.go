@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // backpressureRules test queues that are held back because their sends have no room.
@@ -139,7 +140,7 @@ var backpressureRules = slices.Concat(forEachConsumer([]consumerTest{
 		e.status(sinkQueue, broker.QueueActive)
 		e.transmitAll(plainQueue)
 		e.status(sinkQueue, broker.QueueOff)
-		take(1)[0](slices.Repeat([]broker.Effect{largeSend(sinkQueue)}, 22)...)
+		take(1)[0](slices.Repeat([]model.Effect{largeSend(sinkQueue)}, 22)...)
 		e.equal("by its bytes", len(take(1)), 0)
 	}},
 	{"a target that is disabled or deleted holds its sender back until it is there again (FC-8)", func(e *env) {
@@ -214,9 +215,9 @@ var fullStoreRules = forEachConsumer([]consumerTest{
 		e.equal("with room", []any{len(take(4)), e.queue(plainQueue).Holds}, "[4 []]")
 	}},
 	{"a queue whose state grows stops, even if it is empty, and one whose state does not goes on (FC-9)", func(e *env, take consumer) {
-		put := func(keys ...string) (effects []broker.Effect) {
+		put := func(keys ...string) (effects []model.Effect) {
 			for _, key := range keys {
-				effects = append(effects, broker.Effect{Kind: broker.EffectPutState, Key: key, Value: make([]byte, largeSize)})
+				effects = append(effects, model.Effect{Kind: model.EffectPutState, Key: key, Value: make([]byte, largeSize)})
 			}
 			return effects
 		}
@@ -227,7 +228,7 @@ var fullStoreRules = forEachConsumer([]consumerTest{
 		take(1)[0](put(numbered("a", 12)...)...)
 		take(1)[0](put(numbered("b", 6)...)...)
 		e.equal("replaced, and grown a little", e.queue(plainQueue).Holds, "[]")
-		later := broker.Effect{Kind: broker.EffectSendTo, Queue: plainQueue, Message: broker.Outgoing{Delay: 5 * time.Second}}
+		later := model.Effect{Kind: model.EffectSendTo, Queue: plainQueue, Message: broker.Outgoing{Delay: 5 * time.Second}}
 		take(1)[0](append(put(numbered("c", 6)...), later)...)
 		e.keepFor(7 * time.Second)
 		e.equal("grown", []any{len(take(1)), e.queue(plainQueue).Holds}, "[0 [{redis_full plain}]]")
@@ -259,7 +260,7 @@ var fullStoreRules = forEachConsumer([]consumerTest{
 })
 
 // consumer receives up to n messages, and returns a function that commits each.
-type consumer func(n int) []func(effects ...broker.Effect)
+type consumer func(n int) []func(effects ...model.Effect)
 
 // consumerTest gets a consumer of plainQueue.
 type consumerTest struct {
@@ -277,22 +278,22 @@ func forEachConsumer(tests []consumerTest) (all []test) {
 }
 
 func (e *env) readerConsumer(queue string) consumer {
-	w := e.openWith(e.h.Broker, queue, broker.ReaderOptions{Slots: 1, Limit: 1000, Lease: time.Minute})
-	return func(n int) (commits []func(...broker.Effect)) {
+	w := e.openWith(e.h.Broker, queue, model.ReaderOptions{Slots: 1, Limit: 1000, Lease: time.Minute})
+	return func(n int) (commits []func(...model.Effect)) {
 		for _, u := range w.window(0, n) {
-			commits = append(commits, func(effects ...broker.Effect) { w.commit(u, effects...) })
+			commits = append(commits, func(effects ...model.Effect) { w.commit(u, effects...) })
 		}
 		return commits
 	}
 }
 
 func (e *env) tokenConsumer(queue string) consumer {
-	return func(n int) (commits []func(...broker.Effect)) {
-		got, err := e.h.Broker.Receive(e.ctx, queue, broker.ReceiveOptions{Max: n, Top: 1})
+	return func(n int) (commits []func(...model.Effect)) {
+		got, err := e.h.Broker.Receive(e.ctx, queue, model.ReceiveOptions{Max: n, Top: 1})
 		e.must(err)
 		for _, d := range got {
-			commits = append(commits, func(effects ...broker.Effect) {
-				e.token.settle(queue, d.Token, commit(d.Unit, effects...), broker.Committed)
+			commits = append(commits, func(effects ...model.Effect) {
+				e.token.settle(queue, d.Token, commit(d.Unit, effects...), model.Committed)
 			})
 		}
 		return commits
@@ -300,7 +301,7 @@ func (e *env) tokenConsumer(queue string) consumer {
 }
 
 // waitingSender leaves plainQueue with seven messages, and with three rows that wait for sinkQueue, which holds two.
-func (e *env) waitingSender(take consumer, further ...broker.Effect) {
+func (e *env) waitingSender(take consumer, further ...model.Effect) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.WaitOnFullTarget = true })
 	e.quota(sinkQueue, 2*rowSize)
 	e.send(plainQueue, numbered("m", 8)...)
@@ -314,9 +315,9 @@ const (
 )
 
 // rows are n sends of rowSize bytes, which begin with the prefix and their number.
-func rows(queue, prefix string, n int) (sends []broker.Effect) {
+func rows(queue, prefix string, n int) (sends []model.Effect) {
 	for _, name := range numbered(prefix, n) {
-		sends = append(sends, broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%-*s", rowSize, name)}})
+		sends = append(sends, model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%-*s", rowSize, name)}})
 	}
 	return sends
 }
@@ -328,6 +329,6 @@ func rowNames(bodies []string) []string {
 	return bodies
 }
 
-func largeSend(queue string) broker.Effect {
-	return broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: broker.Outgoing{Body: make([]byte, largeSize)}}
+func largeSend(queue string) model.Effect {
+	return model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: broker.Outgoing{Body: make([]byte, largeSize)}}
 }

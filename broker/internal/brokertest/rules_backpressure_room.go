@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // stuckBytes is so much of a queue of three rows that a double row does not fit beside it.
@@ -31,9 +32,9 @@ func (e *env) sendDelayed(size int, delay time.Duration) {
 }
 
 // settleFirst settles the first message of sinkQueue, and then polls it as an idle consumer does.
-func (e *env) settleFirst(s broker.Settlement) {
+func (e *env) settleFirst(s model.Settlement) {
 	e.t.Helper()
-	got, err := e.h.Broker.Receive(e.ctx, sinkQueue, broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := e.h.Broker.Receive(e.ctx, sinkQueue, model.ReceiveOptions{Max: 1, Top: 1})
 	e.must(err)
 	s.Unit = got[0].Unit
 	_, err = e.h.Broker.Settle(e.ctx, sinkQueue, got[0].Token, s)
@@ -50,7 +51,7 @@ var roomRules = []test{
 	}),
 	besideStuckBytes("messages in backoff leave", func(e *env) {
 		e.fill(sinkQueue, "old", stuckBytes)
-		e.settleFirst(broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, Pause: time.Minute})
+		e.settleFirst(model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, Pause: time.Minute})
 	}),
 	besideStuckBytes("a parked session leaves", func(e *env) {
 		e.alter(sinkQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
@@ -73,7 +74,7 @@ var roomRules = []test{
 	{"a send reserves its room again when a backoff ends (FC-11)", func(e *env) {
 		e.quota(sinkQueue, 3*rowSize)
 		e.fill(sinkQueue, "old", stuckBytes)
-		e.settleFirst(broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, Pause: 4 * time.Second})
+		e.settleFirst(model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, Pause: 4 * time.Second})
 		e.sendDoubleRow(sinkQueue)
 		e.wantErr("in the backoff", e.sized(sinkQueue, 1), nil)
 		e.keepFor(6 * time.Second)
@@ -100,8 +101,8 @@ func (e *env) takesTurns(earlySenders, doubleRows int) {
 	e.keepFor(2 * time.Second)
 	e.setWait(workQueue)
 	e.send(workQueue, "m")
-	double := broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: broker.Outgoing{Body: make([]byte, 2*rowSize)}}
-	e.tokenConsumer(workQueue)(1)[0](slices.Repeat([]broker.Effect{double}, doubleRows)...)
+	double := model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: broker.Outgoing{Body: make([]byte, 2*rowSize)}}
+	e.tokenConsumer(workQueue)(1)[0](slices.Repeat([]model.Effect{double}, doubleRows)...)
 	consumer, small, large := e.open(sinkQueue, 1), 0, 0
 	for second := 0; large < doubleRows && second < 20+2*earlySenders; second++ {
 		for _, unit := range consumer.window(0, 1) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // route is a way from a handler of plainQueue to a queue that keeps messages.
@@ -97,7 +98,7 @@ var routedBackpressureRules = slices.Concat(
 		{"a send for which dead letters leave no room reserves none (FC-11)", func(e *env) {
 			e.waitsWithDoubleRow()
 			w := e.open(sinkQueue, 1)
-			w.want(broker.DeadLettered, deadLetter(w.receive().Units[0]))
+			w.want(model.DeadLettered, deadLetter(w.receive().Units[0]))
 			e.wantErr("send", e.sized(sinkQueue, 10), nil)
 		}},
 		{"a queue's send to itself may take reserved room (FC-11)", func(e *env) {
@@ -110,7 +111,7 @@ var routedBackpressureRules = slices.Concat(
 			e.status("new", broker.QueueOff)
 			e.setWait(plainQueue)
 			e.send(plainQueue, "m")
-			e.readerConsumer(plainQueue)(1)[0](slices.Repeat([]broker.Effect{largeSend("old")}, 13)...)
+			e.readerConsumer(plainQueue)(1)[0](slices.Repeat([]model.Effect{largeSend("old")}, 13)...)
 			e.keepFor(2 * time.Second)
 			e.equal("taken", []any{e.queue("old").Counts.Transmission, e.queue(plainQueue).Holds}, "[10 [{full_target old}]]")
 			e.status("new", broker.QueueActive)
@@ -123,7 +124,7 @@ var routedBackpressureRules = slices.Concat(
 			}
 			e.setWait(plainQueue)
 			e.send(plainQueue, "m")
-			e.readerConsumer(plainQueue)(1)[0](broker.Effect{Kind: broker.EffectSendTo, Queue: "old", Message: broker.Outgoing{Body: make([]byte, 1<<20+1)}})
+			e.readerConsumer(plainQueue)(1)[0](model.Effect{Kind: model.EffectSendTo, Queue: "old", Message: broker.Outgoing{Body: make([]byte, 1<<20+1)}})
 			e.keepFor(2 * time.Second)
 			e.equal("arrived", []any{e.queue("new").Counts.Ready, e.queue(plainQueue).Holds}, "[1 []]")
 		}},
@@ -144,12 +145,12 @@ var routedBackpressureRules = slices.Concat(
 				e.send(plainQueue, numbered(fmt.Sprint(k, "m"), 2)...)
 				commits := e.tokenConsumer(plainQueue)(2)
 				e.status(sinkQueue, broker.QueueOff)
-				commits[0](slices.Repeat([]broker.Effect{largeSend(sinkQueue)}, 3)...)
+				commits[0](slices.Repeat([]model.Effect{largeSend(sinkQueue)}, 3)...)
 				e.status(sinkQueue, broker.QueueActive)
 				e.h.LoseCall(k, 100)
 				keep()
 				e.quota(sinkQueue, largeSize)
-				commits[1](slices.Repeat([]broker.Effect{largeSend(sinkQueue)}, 2)...)
+				commits[1](slices.Repeat([]model.Effect{largeSend(sinkQueue)}, 2)...)
 				e.keepFor(6 * time.Second)
 				e.quota(sinkQueue, 0)
 				e.transmitAll(plainQueue)
@@ -195,7 +196,7 @@ func (e *env) setWait(queue string) {
 	e.alter(queue, func(q *broker.QueueSettings) { q.WaitOnFullTarget = true })
 }
 
-func delayed(sends []broker.Effect, delay time.Duration) []broker.Effect {
+func delayed(sends []model.Effect, delay time.Duration) []model.Effect {
 	for i := range sends {
 		sends[i].Message.Delay = delay
 	}
@@ -206,7 +207,7 @@ func delayed(sends []broker.Effect, delay time.Duration) []broker.Effect {
 func (e *env) sendDoubleRow(first string) {
 	e.setWait(workQueue)
 	e.send(workQueue, "m")
-	e.readerConsumer(workQueue)(1)[0](broker.Effect{Kind: broker.EffectSendTo, Queue: first, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%-*s", 2*rowSize, "XL")}})
+	e.readerConsumer(workQueue)(1)[0](model.Effect{Kind: model.EffectSendTo, Queue: first, Message: broker.Outgoing{Body: fmt.Appendf(nil, "%-*s", 2*rowSize, "XL")}})
 	e.advance(time.Second)
 }
 

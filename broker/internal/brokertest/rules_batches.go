@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // batchRules are about batches of plain messages, and messages that fail alone (BA).
@@ -37,7 +38,7 @@ var batchRules = []test{
 	{"the wait for others belongs to the message, and a new reader does not restart it (BA-1)", func(e *env) {
 		first := e.gathered("a")
 		e.h.Advance(600 * time.Millisecond)
-		_, err := first.turn(broker.TurnRequest{})
+		_, err := first.turn(model.TurnRequest{})
 		e.must(err)
 		e.h.Advance(100 * time.Millisecond)
 		second := e.openBatching(plainQueue, 1, 10, time.Second)
@@ -96,7 +97,7 @@ var batchRules = []test{
 		e.h.LoseReply(0, 1)
 		r := w.settle(commit(u, bury(0, "Bad"), retry(0, -1), retry(1, -1), bury(1, "Bad"), sendOut("out")))
 		e.h.Calm()
-		e.equal("result", []broker.Consequence{r.Consequence, r.Retried}, []broker.Consequence{broker.Committed, broker.RolledBack})
+		e.equal("result", []model.Consequence{r.Consequence, r.Retried}, []model.Consequence{model.Committed, model.RolledBack})
 		e.equal("dead, sent and left", []any{reasons(e, plainQueue), e.drainAll(sinkQueue), w.drain()}, "[[b Bad] [out] [a]]")
 		e.audit()
 	}},
@@ -134,7 +135,7 @@ var batchRules = []test{
 	}},
 	{"a drain releases the messages that wait for a batch, uncounted (BA-4, G9)", func(e *env) {
 		w := e.gathered("a", "b")
-		rep, err := w.turn(broker.TurnRequest{})
+		rep, err := w.turn(model.TurnRequest{})
 		e.equal("the turn", []any{err, rep.Gathered, len(rep.Results)}, "[<nil> 0 0]")
 		e.openBatching(plainQueue, 1, 10, 0).one("a", "b")
 		e.equal("counted", e.snapshot(plainQueue).Attempts, 0)
@@ -173,7 +174,7 @@ var batchRules = []test{
 		e.send(plainQueue, numbered("m", 8)...)
 		apart := w.settle(commit(w.one("m0", "m1", "m2", "m3"), retry(0, time.Hour), retry(2, time.Hour)))
 		inARow := w.settle(commit(w.one("m4", "m5", "m6", "m7"), retry(1, time.Hour), retry(2, time.Hour)))
-		e.equal("what follows", []bool{apart.Retried == broker.RolledBack, inARow.Retried == broker.QueueTurned}, "[true true]")
+		e.equal("what follows", []bool{apart.Retried == model.RolledBack, inARow.Retried == model.QueueTurned}, "[true true]")
 		e.audit()
 	}},
 	{"the messages of a dead reader's batches all return, each alone (BA-2, G9)", func(e *env) {
@@ -210,8 +211,8 @@ func (e *env) gathered(ids ...string) *worker {
 }
 
 // retry is the effect that fails message i of the unit alone.
-func retry(i int, after time.Duration) broker.Effect {
-	return broker.Effect{Kind: broker.EffectRetry, Index: i, Text: "not now", After: after}
+func retry(i int, after time.Duration) model.Effect {
+	return model.Effect{Kind: model.EffectRetry, Index: i, Text: "not now", After: after}
 }
 
 func poisonInBatch(e *env) {
@@ -224,7 +225,7 @@ func poisonInBatch(e *env) {
 		for _, u := range units {
 			e.equal("messages and failures", []int{len(u.Messages), u.Messages[0].DeliveryCount}, "[1 1]")
 			if name(u.Messages[0]) == "m37" {
-				w.want(broker.DeadLettered, failure(u))
+				w.want(model.DeadLettered, failure(u))
 				continue
 			}
 			w.commit(u)
@@ -240,15 +241,15 @@ func rejectedBatch(e *env) {
 	e.sendSession(plainQueue, "s", "s0")
 	w := e.openBatching(plainQueue, 4, 3, 0)
 	units := w.receive().Units
-	slices.SortFunc(units, func(a, b *broker.Unit) int { return int(a.Messages[0].SequenceNumber - b.Messages[0].SequenceNumber) })
+	slices.SortFunc(units, func(a, b *model.Unit) int { return int(a.Messages[0].SequenceNumber - b.Messages[0].SequenceNumber) })
 	e.equal("units", names(units), "[m0+m1+m2 m3+m4+m5 m6+m7+m8 s0]")
-	impossible := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
-	rep, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{
+	impossible := model.Effect{Kind: model.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}
+	rep, err := w.turn(model.TurnRequest{Settle: []model.Settlement{
 		failure(units[3]), commit(units[0]), commit(units[1], sendOut("lost"), bury(0, "Bad"), retry(1, time.Hour), impossible),
 		commit(units[2], sendOut("out"), bury(2, "Bad")),
 	}})
 	e.must(err)
-	for i, want := range []broker.Consequence{broker.RolledBack, broker.Committed, broker.Refused, broker.Committed} {
+	for i, want := range []model.Consequence{model.RolledBack, model.Committed, model.Refused, model.Committed} {
 		e.equal(fmt.Sprint("consequence ", i), rep.Results[i].Consequence, want)
 	}
 	e.equal("dead and sent", []any{reasons(e, plainQueue), e.drainAll(sinkQueue)}, "[[m8 Bad] [out]]")
@@ -282,20 +283,20 @@ func retriedToLimits(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	e.send(plainQueue, "good", "bad")
 	w := e.openBatching(plainQueue, 1, 10, 0)
-	e.equal("first", w.settle(commit(w.one("good", "bad"), retry(1, -1))).Retried, broker.RolledBack)
-	e.equal("second", w.settle(commit(w.one("bad"), retry(0, -1))).Retried, broker.DeadLettered)
+	e.equal("first", w.settle(commit(w.one("good", "bad"), retry(1, -1))).Retried, model.RolledBack)
+	e.equal("second", w.settle(commit(w.one("bad"), retry(0, -1))).Retried, model.DeadLettered)
 	dead := e.dead(plainQueue)[0].Dead
 	e.equal("dead letter", []any{dead.Reason, dead.LastError, len(dead.Attempts)}, "[MaxDeliveryCountExceeded Retried: not now 2]")
 
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.Poison.On, q.Poison.Rollbacks = true, 1 })
 	e.send(plainQueue, "good", "poison")
-	e.equal("poison", w.settle(commit(w.one("good", "poison"), retry(1, -1))).Retried, broker.QueueTurned)
+	e.equal("poison", w.settle(commit(w.one("good", "poison"), retry(1, -1))).Retried, model.QueueTurned)
 	e.equal("left", []any{e.peek(plainQueue), w.settleTake().Off}, "[[poison] true]")
 	e.audit()
 }
 
 func rejectedRetries(e *env) {
-	check := func(what string, u *broker.Unit) {
+	check := func(what string, u *model.Unit) {
 		e.wantErr(what, e.h.Broker.CheckEffect(e.ctx, u, new(retry(0, -1))), broker.ErrInvalid)
 	}
 	e.sendSession(sinkQueue, "s", "m")
@@ -304,9 +305,9 @@ func rejectedRetries(e *env) {
 	check("dialog", e.open(workQueue, 1).one("m"))
 	e.send(plainQueue, "dead", "token")
 	w := e.open(plainQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("dead")))
+	w.want(model.DeadLettered, deadLetter(w.one("dead")))
 	check("dead letter", e.open(plainQueue+"/$DeadLetterQueue", 1).one("dead"))
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1, Top: 1})
 	e.must(err)
 	_, err = e.h.Broker.Settle(e.ctx, plainQueue, got[0].Token, commit(got[0].Unit, retry(0, -1)))
 	e.wantErr("lock token", err, broker.ErrInvalid)

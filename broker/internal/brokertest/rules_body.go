@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // bodyRules are about rules that read a message's body.
@@ -17,7 +18,7 @@ var bodyRules = []test{
 		via.ForwardTo = newsTopic
 		e.apply(broker.Definitions{Queues: []broker.QueueSettings{via}})
 		for _, padding := range []int{0, 20_000} {
-			e.alter(newsTopic, func(q *broker.QueueSettings) { q.Compression = broker.CompressionZstd })
+			e.alter(newsTopic, func(q *broker.QueueSettings) { q.Compression = model.CompressionZstd })
 			e.sendTo(newsTopic, order("sent", 1001, padding))
 			e.sendTo(via.Name, order("forwarded", 1001, padding))
 			e.advance(time.Second)
@@ -49,7 +50,7 @@ var bodyRules = []test{
 		resubmitAll := func() {
 			job, err := e.h.Broker.PlanResubmit(e.ctx, path("s"))
 			e.must(err)
-			e.must(e.h.Broker.ResubmitMany(e.ctx, &job, broker.ResubmitOptions{}, func(int64, broker.Receipt, error) {}))
+			e.must(e.h.Broker.ResubmitMany(e.ctx, &job, model.ResubmitOptions{}, func(int64, model.Receipt, error) {}))
 		}
 		resubmitAll()
 		e.equal("events while none can go", len(e.events(path("s"), "resubmitted")), 0)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // contentRules are about bodies and properties: what is rejected, what comes out as it went in, and the exact counter of bytes (SE-4).
@@ -39,7 +40,7 @@ var contentRules = []test{
 	}},
 	{"no property passes a limit by its name (SE-4)", func(e *env) {
 		e.alter(sinkQueue, func(q *broker.QueueSettings) { q.MaxMessageSize = 1 << 20 })
-		large, many := strings.Repeat("v", broker.MaxPropertySize), message("m")
+		large, many := strings.Repeat("v", model.MaxPropertySize), message("m")
 		for _, name := range []string{"a", "b", "c"} {
 			many = with(many, name, large[1:])
 		}
@@ -50,11 +51,11 @@ var contentRules = []test{
 			{with(message("m"), "k", large), broker.ErrPropertySize},
 			{with(message("m"), large+"n", ""), broker.ErrPropertySize},
 			{with(message("m"), "Traceparent", large), broker.ErrPropertySize},
-			{with(message("m"), "traceparent", large[:broker.MaxTraceContext+1]), broker.ErrTraceContextSize},
-			{with(message("m"), "tracestate", large[:broker.MaxTraceContext+1]), broker.ErrTraceContextSize},
-			{with(message("m"), "baggage", large[:broker.MaxBaggage+1]), broker.ErrTraceContextSize},
+			{with(message("m"), "traceparent", large[:model.MaxTraceContext+1]), broker.ErrTraceContextSize},
+			{with(message("m"), "tracestate", large[:model.MaxTraceContext+1]), broker.ErrTraceContextSize},
+			{with(message("m"), "baggage", large[:model.MaxBaggage+1]), broker.ErrTraceContextSize},
 			{many, broker.ErrHeaderSize},
-			{propertiesOf(broker.MaxProperties + 1), broker.ErrPropertyCount},
+			{propertiesOf(model.MaxProperties + 1), broker.ErrPropertyCount},
 		} {
 			refusedBySenders(e, c.m, c.want)
 			_, err := e.h.Broker.Send(e.ctx, sinkQueue, c.m)
@@ -63,10 +64,10 @@ var contentRules = []test{
 		e.equal("stored", e.queue(sinkQueue).Counts.Total, 0)
 	}},
 	{"properties that are just allowed (SE-4)", func(e *env) {
-		large := strings.Repeat("v", broker.MaxPropertySize-1)
-		m := with(with(with(message("m"), "a", large), "b", large), "traceparent", large[:broker.MaxTraceContext])
-		m.Body = make([]byte, broker.DefaultMaxMessageSize-broker.MaxHeaderSize)
-		n := with(with(propertiesOf(broker.MaxProperties), "traceparent", "t"), "baggage", large[:broker.MaxBaggage])
+		large := strings.Repeat("v", model.MaxPropertySize-1)
+		m := with(with(with(message("m"), "a", large), "b", large), "traceparent", large[:model.MaxTraceContext])
+		m.Body = make([]byte, broker.DefaultMaxMessageSize-model.MaxHeaderSize)
+		n := with(with(propertiesOf(model.MaxProperties), "traceparent", "t"), "baggage", large[:model.MaxBaggage])
 		if _, err := e.h.Broker.Send(e.ctx, plainQueue, m, n); err != nil {
 			e.t.Fatal(err)
 		}
@@ -137,13 +138,13 @@ func sizeLimits(e *env) {
 	e.wantErr("own properties count too", err, broker.ErrMessageSize)
 	e.equal("stored", e.queue(plainQueue).Counts.Ready, 3)
 	w := e.open(plainQueue, 3)
-	var big *broker.Unit
+	var big *model.Unit
 	for _, u := range w.receive().Units {
 		if len(u.Messages[0].Body) == 262144 {
 			big = u
 		}
 	}
-	w.want(broker.DeadLettered, broker.Settlement{Unit: big, Verdict: broker.VerdictDeadLetter, Reason: "Big"})
+	w.want(model.DeadLettered, model.Settlement{Unit: big, Verdict: model.VerdictDeadLetter, Reason: "Big"})
 	if _, err := e.h.Broker.Resubmit(e.ctx, plainQueue, big.Messages[0].SequenceNumber); err != nil {
 		e.t.Fatalf("resubmit: %v", err)
 	}
@@ -158,8 +159,8 @@ func refusedBySenders(e *env, m broker.Outgoing, want error) {
 	c := e.dialog.begin()
 	_, err = e.h.Broker.SendOn(e.ctx, c, m)
 	e.wantErr("send on a dialog", err, want)
-	for _, eff := range []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: plainQueue, Message: m}, {Kind: broker.EffectSend, Conversation: c, Message: m},
+	for _, eff := range []model.Effect{
+		{Kind: model.EffectSendTo, Queue: plainQueue, Message: m}, {Kind: model.EffectSend, Conversation: c, Message: m},
 	} {
 		e.wantErr("send of a handler", e.h.Broker.CheckEffect(e.ctx, nil, &eff), want)
 	}
@@ -171,7 +172,7 @@ func forgedMark(e *env) {
 	c := e.dialog.begin()
 	e.send(homeQueue, "go")
 	w := e.open(homeQueue, 1)
-	w.commit(w.one("go"), broker.Effect{Kind: broker.EffectSend, Conversation: c, Message: with(message("m0"), broker.PropertyResubmitted, "7")})
+	w.commit(w.one("go"), model.Effect{Kind: model.EffectSend, Conversation: c, Message: with(message("m0"), model.PropertyResubmitted, "7")})
 	e.dialog.say(c, "m1")
 	e.equal("number", e.stored(workQueue, "m0").Resubmitted, 0)
 	endOfAll(e, "m0")
@@ -238,14 +239,14 @@ func exactBytes(e *env) {
 	e.advance(2 * time.Minute)
 	sized(e, plainQueue, p, t, later)
 	for _, d := range e.token.take(plainQueue, 9, "p", "t", "later") {
-		e.token.settle(plainQueue, d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}, broker.Committed)
+		e.token.settle(plainQueue, d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}, model.Committed)
 	}
 	empty("settlements by token", plainQueue)
 
 	send(workQueue, p, t)
 	w := e.open(workQueue, 2)
 	for _, u := range w.receive().Units {
-		w.want(broker.DeadLettered, deadLetter(u))
+		w.want(model.DeadLettered, deadLetter(u))
 	}
 	empty("dead-lettering", workQueue)
 	e.parking.resubmit(1, 2)
@@ -258,7 +259,7 @@ func exactBytes(e *env) {
 	c := e.dialog.begin()
 	send(homeQueue, message("go"))
 	h := e.open(homeQueue, 1)
-	h.commit(h.one("go"), broker.Effect{Kind: broker.EffectSend, Conversation: c, Message: p}, broker.Effect{Kind: broker.EffectSendTo, Queue: workQueue, Message: q})
+	h.commit(h.one("go"), model.Effect{Kind: model.EffectSend, Conversation: c, Message: p}, model.Effect{Kind: model.EffectSendTo, Queue: workQueue, Message: q})
 	sized(e, workQueue, p, q)
 	e.equal("received", len(w.drain()), 2)
 	empty("what handlers sent", workQueue)

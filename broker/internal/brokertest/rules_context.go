@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // contextRules are about the trace context of messages that the broker writes (the TC rules of rules.md).
@@ -15,7 +16,7 @@ var contextRules = []test{
 }
 
 // cause returns e with the trace context of a span.
-func cause(e broker.Effect, span string) broker.Effect {
+func cause(e model.Effect, span string) model.Effect {
 	e.Message.Properties = map[string]string{
 		broker.PropertyTraceparent: span, broker.PropertyTracestate: "a=b", broker.PropertyBaggage: "user=1&2", "other": "is nobody's",
 	}
@@ -37,10 +38,10 @@ func causedContext(e *env) {
 		e.advance(time.Second)
 		u = w.one("Timer")
 		e.equal("timer", brought(&u.Messages[0]), "timer a=b user=1&2 ")
-		w.commit(u, cause(broker.Effect{Kind: broker.EffectEnd, Conversation: h, Code: code, Text: "no"}, "end"))
+		w.commit(u, cause(model.Effect{Kind: model.EffectEnd, Conversation: h, Code: code, Text: "no"}, "end"))
 		u = home.one(arrives)
 		e.equal(arrives, brought(&u.Messages[0]), "end a=b user=1&2 ")
-		home.commit(u, broker.Effect{Kind: broker.EffectEnd, Conversation: c})
+		home.commit(u, model.Effect{Kind: model.EffectEnd, Conversation: c})
 		w.close()
 		home.close()
 	}
@@ -51,20 +52,20 @@ func timerContext(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
 	h := u.Messages[0].Conversation
-	w.commit(u, cause(broker.Effect{Kind: broker.EffectTimer, Conversation: h, Cron: "*/10 * * * * *"}, "first"))
+	w.commit(u, cause(model.Effect{Kind: model.EffectTimer, Conversation: h, Cron: "*/10 * * * * *"}, "first"))
 	w.commit(w.one("m1"))
 	for range 2 {
 		e.advance(10 * time.Second)
 		u = w.one("Timer")
 		m := &u.Messages[0]
-		e.equal("a repeating timer", []any{brought(m), m.Properties[broker.PropertyPlanned] != ""}, "[first a=b user=1&2  true]")
+		e.equal("a repeating timer", []any{brought(m), m.Properties[model.PropertyPlanned] != ""}, "[first a=b user=1&2  true]")
 		w.commit(u)
 	}
 	e.dialog.say(c, "m2")
 	w.commit(w.one("m2"), cause(arm(h, time.Second), "second"))
 	e.advance(time.Second)
 	u = w.one("Timer")
-	e.equal("a timer that was armed again", []any{brought(&u.Messages[0]), u.Messages[0].Properties[broker.PropertyPlanned]}, "[second a=b user=1&2  ]")
+	e.equal("a timer that was armed again", []any{brought(&u.Messages[0]), u.Messages[0].Properties[model.PropertyPlanned]}, "[second a=b user=1&2  ]")
 	w.commit(u, arm(h, time.Second))
 	e.advance(time.Second)
 	e.equal("one that was armed without a context", brought(&w.one("Timer").Messages[0]), "   ")
@@ -73,18 +74,18 @@ func timerContext(e *env) {
 func brokenContext(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
 	c := e.dialog.begin()
-	if _, err := e.h.Broker.SendOn(e.ctx, c, cause(broker.Effect{Message: message("m0")}, "sent").Message); err != nil {
+	if _, err := e.h.Broker.SendOn(e.ctx, c, cause(model.Effect{Message: message("m0")}, "sent").Message); err != nil {
 		e.t.Fatal(err)
 	}
 	w, home := e.open(workQueue, 1), e.open(homeQueue, 1)
-	w.want(broker.DeadLettered, broker.Settlement{Unit: w.one("m0"), Verdict: broker.VerdictDeadLetter, Reason: "Unwanted"})
+	w.want(model.DeadLettered, model.Settlement{Unit: w.one("m0"), Verdict: model.VerdictDeadLetter, Reason: "Unwanted"})
 	u := home.one("Error")
 	e.equal("behind a dead letter", brought(&u.Messages[0]), "sent a=b user=1&2 ")
 	home.commit(u)
 
 	e.contract.define()
 	d := e.dialog.beginWith(askSvc, askContract)
-	m := cause(broker.Effect{Message: typed(askType, "no XML")}, "asked").Message
+	m := cause(model.Effect{Message: typed(askType, "no XML")}, "asked").Message
 	if _, err := e.h.Broker.SendOn(e.ctx, d, m); err != nil {
 		e.t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // contractRules are about message types (MT) and contracts (CT).
@@ -33,8 +34,8 @@ var contractRules = []test{
 		if err != nil {
 			e.t.Fatal(err)
 		}
-		w.commit(w.one("p"), broker.Effect{Kind: broker.EffectBegin, Conversation: h, From: homeSvc, To: askSvc, Contract: askContract},
-			broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: typed(askType, "<a>")})
+		w.commit(w.one("p"), model.Effect{Kind: model.EffectBegin, Conversation: h, From: homeSvc, To: askSvc, Contract: askContract},
+			model.Effect{Kind: model.EffectSend, Conversation: h, Message: typed(askType, "<a>")})
 		w.close()
 		e.equal("target", e.drainAll(workQueue), "[]")
 		e.equal("codes", errorCodes(e, homeQueue), "[-9615]")
@@ -133,7 +134,7 @@ func refusedByContract(e *env) {
 	e.wantErr("target sends the initiator's type", send(h, askType), broker.ErrInitiatorOnly)
 	e.equal("nothing was sent", e.dialog.endpoint(h).NextSend, 0)
 	for typ, want := range map[string]error{"//t/other": broker.ErrTypeNotInContract, askType: broker.ErrInitiatorOnly, answerType: nil} {
-		err := e.h.Broker.CheckEffect(e.ctx, u, &broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: typed(typ, "")})
+		err := e.h.Broker.CheckEffect(e.ctx, u, &model.Effect{Kind: model.EffectSend, Conversation: h, Message: typed(typ, "")})
 		e.equal("a handler stages "+typ, err == want || broker.ExitCode(err) == broker.ExitCode(want), true)
 		if want != nil {
 			e.wantErr("a handler stages "+typ, err, want)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // serviceRules are about the contracts that a service lists (SV). They are checked when a conversation begins at its target,
@@ -44,9 +45,9 @@ var serviceRules = []test{
 			e.t.Fatal(err)
 		}
 		w.commit(w.one("<a1/>"),
-			broker.Effect{Kind: broker.EffectSend, Conversation: c, Message: typed(askType, "<m1/>")},
-			broker.Effect{Kind: broker.EffectBegin, Conversation: fresh, From: homeSvc, To: askSvc, Contract: askContract},
-			broker.Effect{Kind: broker.EffectSend, Conversation: fresh, Message: typed(askType, "<n0/>")})
+			model.Effect{Kind: model.EffectSend, Conversation: c, Message: typed(askType, "<m1/>")},
+			model.Effect{Kind: model.EffectBegin, Conversation: fresh, From: homeSvc, To: askSvc, Contract: askContract},
+			model.Effect{Kind: model.EffectSend, Conversation: fresh, Message: typed(askType, "<n0/>")})
 		w.close()
 		e.equal("target", e.drainAll(workQueue), "[<m1/>]")
 		e.equal("states", []broker.State{e.dialog.endpoint(c).State, e.dialog.endpoint(fresh).State}, "[CO ER]")

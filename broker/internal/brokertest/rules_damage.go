@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // damageRules test foreign changes to the store.
@@ -42,7 +43,7 @@ func flushed(e *env) {
 	w := e.open(plainQueue, 1)
 	w.commitOne("before")
 	e.h.Flush()
-	_, err := w.turn(broker.TurnRequest{Free: []int{0}, Empty: 1})
+	_, err := w.turn(model.TurnRequest{Free: []int{0}, Empty: 1})
 	if err == nil {
 		e.t.Fatalf("a turn after the flush says nothing")
 	}
@@ -115,10 +116,10 @@ func ref(e *env, queue, id string) string {
 
 // acknowledgedByHand checks that settling a message that is no longer pending keeps the counters right, for every kind of settlement.
 func acknowledgedByHand(e *env) {
-	dead := broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}
+	dead := model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"}
 	for _, how := range []struct {
 		session string
-		settle  broker.Settlement
+		settle  model.Settlement
 	}{
 		{"", commit(nil)}, {"a", commit(nil)}, {"a", commit(nil, sendOut("out"), bury(0, "Bad"))}, {"", dead}, {"a", dead},
 	} {
@@ -134,7 +135,7 @@ func acknowledgedByHand(e *env) {
 		e.equal("handled", e.drainAll(plainQueue), "[m1 m2]")
 	}
 	e.send(plainQueue, "m0", "m1")
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 2, Top: 1})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 2, Top: 1})
 	if err != nil || len(got) != 2 {
 		e.t.Fatalf("receive: %d units, %v", len(got), err)
 	}
@@ -153,7 +154,7 @@ func notOurs(e *env) {
 	e.equal("handled", e.drainAll(plainQueue), "[m1 m2]")
 	d := e.dead(plainQueue)
 	e.equal("dead letters", len(d), 1)
-	e.equal("reason", d[0].Dead.Reason, broker.ReasonMalformedEnvelope)
+	e.equal("reason", d[0].Dead.Reason, model.ReasonMalformedEnvelope)
 	e.equal("raw fields kept", bytes.Contains(d[0].Body, []byte("foreign")) && bytes.Contains(d[0].Body, []byte("\xff\x00")), true)
 	e.snapshot(plainQueue)
 }
@@ -166,7 +167,7 @@ func settledWithoutGroup(e *env) {
 	units := w.receive().Units
 	e.equal("units", names(units), "[m0 m1]")
 	e.h.LoseGroup(workQueue)
-	if _, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{{Unit: units[0]}}, Free: []int{0}, Empty: 1}); err != nil {
+	if _, err := w.turn(model.TurnRequest{Settle: []model.Settlement{{Unit: units[0]}}, Free: []int{0}, Empty: 1}); err != nil {
 		e.t.Fatalf("the turn that finds the loss: %v", err)
 	}
 	e.equal("handled", e.drainAll(workQueue), "[m1 m2]")

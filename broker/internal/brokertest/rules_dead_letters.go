@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // deadLetterRules are about what becomes a dead letter, what it keeps, and the conversation that it ends.
@@ -14,7 +15,7 @@ var deadLetterRules = []test{
 	{"resubmitting again names the number that the first time gave (ST-6)", func(e *env) {
 		e.send(plainQueue, "m")
 		w := e.open(plainQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("m")))
+		w.want(model.DeadLettered, deadLetter(w.one("m")))
 		first, err := e.h.Broker.Resubmit(e.ctx, plainQueue, 1)
 		e.equal("resubmit", []any{first.SequenceNumber, err}, []any{2, nil})
 		again, err := e.h.Broker.Resubmit(e.ctx, plainQueue, 1)
@@ -29,13 +30,13 @@ var deadLetterRules = []test{
 		e.dialog.say(c, "m0")
 		for range 2 {
 			w := e.open(workQueue, 1)
-			w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+			w.want(model.DeadLettered, deadLetter(w.one("m0")))
 			w.close()
 			e.parking.resubmit(e.dead(workQueue)[0].SequenceNumber)
 		}
 		m := e.stored(workQueue, "m0")
 		e.equal("number, count and properties", []any{m.Resubmitted, m.ResubmitCount, m.Properties},
-			[]any{2, 2, map[string]string{broker.PropertyResubmitted: "2", broker.PropertyResubmitCount: "2"}})
+			[]any{2, 2, map[string]string{model.PropertyResubmitted: "2", model.PropertyResubmitCount: "2"}})
 		e.dialog.say(c, "m1")
 		endOfAll(e, "m0")
 	}},
@@ -54,20 +55,20 @@ func longText(e *env) {
 		w := e.open(plainQueue, 1)
 		st := failure(w.one("m"))
 		st.FailText = text
-		w.want(broker.DeadLettered, st)
+		w.want(model.DeadLettered, st)
 		w.close()
 	}
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 10 })
 	e.send(plainQueue, "n")
 	w := e.open(plainQueue, 1)
-	w.want(broker.DeadLettered, broker.Settlement{
-		Unit: w.one("n"), Verdict: broker.VerdictDeadLetter, Reason: strings.Repeat("é", 5000), Description: strings.Repeat("ü", 20_000) + "\xff",
+	w.want(model.DeadLettered, model.Settlement{
+		Unit: w.one("n"), Verdict: model.VerdictDeadLetter, Reason: strings.Repeat("é", 5000), Description: strings.Repeat("ü", 20_000) + "\xff",
 	})
 	d := e.dead(plainQueue)
 	e.equal("dead letters", len(d), 3)
 	for _, m := range d {
 		for what, text := range map[string]string{"reason": m.Dead.Reason, "description": m.Dead.Description, "last error": m.Dead.LastError} {
-			if n := utf8.RuneCountInString(text); n > broker.MaxReasonChars || !utf8.ValidString(text) {
+			if n := utf8.RuneCountInString(text); n > model.MaxReasonChars || !utf8.ValidString(text) {
 				e.t.Fatalf("%s has %d characters, valid: %v", what, n, utf8.ValidString(text))
 			}
 		}
@@ -88,7 +89,7 @@ func oneBadOfTen(e *env, queue string) {
 	e.equal("deliveries of BAD", deliveries["BAD"], 10)
 	dead := e.dead(queue)
 	e.equal("dead letters", []any{len(dead), string(dead[0].Body), dead[0].DeliveryCount, dead[0].Dead.Reason},
-		[]any{1, "BAD", 10, broker.ReasonMaxDeliveryCount})
+		[]any{1, "BAD", 10, model.ReasonMaxDeliveryCount})
 	e.equal("records", e.snapshot(queue).Attempts, 0)
 	e.audit()
 }
@@ -102,7 +103,7 @@ func severalAtLimitOne(e *env) {
 	e.equal("dead letters of a unit of two", len(e.dead(plainQueue)), 0)
 	u := w.one("m0")
 	e.equal("both are counted", []int{u.Messages[0].DeliveryCount, e.stored(plainQueue, "m1").DeliveryCount}, "[1 1]")
-	w.want(broker.DeadLettered, failure(u))
+	w.want(model.DeadLettered, failure(u))
 	w.commit(w.one("m1"))
 	e.equal("dead letters", []any{len(e.dead(plainQueue)), e.dead(plainQueue)[0].DeliveryCount}, []any{1, 2})
 	e.audit()
@@ -120,7 +121,7 @@ func severalEnd(e *env) {
 		}
 		u := w.receive().Units[0]
 		e.equal("messages of the unit", len(u.Messages), 2)
-		w.want(broker.DeadLettered, broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+		w.want(model.DeadLettered, model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 		e.equal("left", []any{w.drain(), e.queue(workQueue).Counts.Ready}, []any{[]string{}, 0})
 		e.snapshot(workQueue)
 	}
@@ -134,8 +135,8 @@ func sharedEndByDeadLetter(e *env) {
 	c := e.dialog.begin()
 	e.dialog.say(c, "m0", "m1", "m2", "m3")
 	got := e.token.take(workQueue, 3, "m0", "m1", "m2")
-	e.token.settle(workQueue, got[2].Token, commit(nil), broker.Committed)
-	e.token.settle(workQueue, got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter}, broker.DeadLettered)
+	e.token.settle(workQueue, got[2].Token, commit(nil), model.Committed)
+	e.token.settle(workQueue, got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter}, model.DeadLettered)
 	e.token.lost("of an ended conversation", workQueue, got[1].Token)
 	e.equal("counts", []int64{e.queue(workQueue).Counts.Ready, e.queue(workQueue).Counts.Locked}, "[0 0]")
 	e.token.take(workQueue, 9)
@@ -145,27 +146,27 @@ func sharedEndByDeadLetter(e *env) {
 // endedInOneCall settles a message whose conversation was ended earlier in the same call: it is gone, and counted once.
 func endedInOneCall(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "end" })
-	dead := broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}
+	dead := model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"}
 	for _, how := range []struct {
-		first, second broker.Settlement
-		want          broker.Consequence
+		first, second model.Settlement
+		want          model.Consequence
 	}{
-		{dead, dead, broker.DeadLettered},
-		{dead, failure(nil), broker.DeadLettered},
-		{dead, release(nil), broker.DeadLettered},
-		{commit(nil, bury(0, "Bad")), dead, broker.Committed},
-		{commit(nil, bury(0, "Bad")), failure(nil), broker.Committed},
+		{dead, dead, model.DeadLettered},
+		{dead, failure(nil), model.DeadLettered},
+		{dead, release(nil), model.DeadLettered},
+		{commit(nil, bury(0, "Bad")), dead, model.Committed},
+		{commit(nil, bury(0, "Bad")), failure(nil), model.Committed},
 	} {
 		e.dialog.say(e.dialog.begin(), "m0", "m1", "m2", "m3")
 		got := e.token.take(workQueue, 3, "m0", "m1", "m2")
 		how.first.Unit = got[0].Unit
-		res, err := e.h.Broker.SettleMany(e.ctx, workQueue, []broker.TokenSettlement{
+		res, err := e.h.Broker.SettleMany(e.ctx, workQueue, []model.TokenSettlement{
 			{Token: got[0].Token, Settlement: how.first}, {Token: got[1].Token, Settlement: how.second},
 		})
 		if err != nil {
 			e.t.Fatal(err)
 		}
-		e.equal("settled", []broker.Consequence{res[0].Consequence, res[1].Consequence}, []broker.Consequence{how.want, broker.Lost})
+		e.equal("settled", []model.Consequence{res[0].Consequence, res[1].Consequence}, []model.Consequence{how.want, model.Lost})
 		e.token.lost("of an ended conversation", workQueue, got[2].Token)
 		e.token.take(workQueue, 9)
 		e.equal("counts", []int64{e.queue(workQueue).Counts.Ready, e.queue(workQueue).Counts.Locked}, "[0 0]")
@@ -178,7 +179,7 @@ func endedInOneCall(e *env) {
 func deadKeepsCounts(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	e.send(plainQueue, "m")
-	for _, want := range []broker.Consequence{broker.RolledBack, broker.DeadLettered} {
+	for _, want := range []model.Consequence{model.RolledBack, model.DeadLettered} {
 		e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, failure(nil), want)
 	}
 	dead := broker.FormatDeadLetterPath(plainQueue)
@@ -193,7 +194,7 @@ func deadKeepsCounts(e *env) {
 			e.expire()
 			e.advance(tokenLock)
 		} else {
-			e.token.settle(dead, d.Token, failure(nil), broker.RolledBack)
+			e.token.settle(dead, d.Token, failure(nil), model.RolledBack)
 		}
 		counted("listed", e.dead(plainQueue)[0])
 		peeked, err := e.h.Broker.Peek(e.ctx, dead, 0, 1)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // bulkRules test bulk resubmit jobs.
@@ -28,8 +29,8 @@ func (e *env) plan(queue string) broker.ResubmitJob {
 }
 
 // resubmitMany runs job, and returns the numbers of the dead letters that were resubmitted and of those that were not.
-func (e *env) resubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, after func(n int)) (back, refused []int64, err error) {
-	err = e.h.Broker.ResubmitMany(ctx, job, o, func(seq int64, _ broker.Receipt, err error) {
+func (e *env) resubmitMany(ctx context.Context, job *broker.ResubmitJob, o model.ResubmitOptions, after func(n int)) (back, refused []int64, err error) {
+	err = e.h.Broker.ResubmitMany(ctx, job, o, func(seq int64, _ model.Receipt, err error) {
 		if err != nil {
 			refused = append(refused, seq)
 			return
@@ -59,19 +60,19 @@ func manyComeBack(e *env) {
 	job := e.plan(plainQueue)
 	e.bury(plainQueue, e.send(plainQueue, "later")...)
 	job.Letters, job.Choice = 5, "not|m3"
-	back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{Wanted: func(m *broker.Message) bool { return m.MessageID != "m3" }}, nil)
+	back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{Wanted: func(m *broker.Message) bool { return m.MessageID != "m3" }}, nil)
 	e.equal("came back", []any{back, refused, err, job.Moved}, []any{[]int64{1, 2, 3, 5, 6}, []int64(nil), nil, 5})
-	e.equal("dead", e.walk(plainQueue, broker.DeadLetterWalk{}), "[m3 later]")
+	e.equal("dead", e.walk(plainQueue, model.DeadLetterWalk{}), "[m3 later]")
 	w := e.open(plainQueue, 1)
 	e.equal("in order", w.drain(), "[m0 m1 m2 m4 m5]")
 	jobs, err := e.h.Broker.ResubmitJobs(e.ctx, plainQueue)
 	e.equal("jobs that go on", []any{len(jobs), err}, []any{0, nil})
 	e.equal("events", len(e.events(plainQueue, "resubmitted")), 1)
 	again := e.plan(plainQueue)
-	back, _, err = e.resubmitMany(e.ctx, &again, broker.ResubmitOptions{Rate: 1000}, nil)
+	back, _, err = e.resubmitMany(e.ctx, &again, model.ResubmitOptions{Rate: 1000}, nil)
 	e.equal("the rest", []any{len(back), err}, []any{2, nil})
 	none := e.plan(plainQueue)
-	back, _, err = e.resubmitMany(e.ctx, &none, broker.ResubmitOptions{}, nil)
+	back, _, err = e.resubmitMany(e.ctx, &none, model.ResubmitOptions{}, nil)
 	e.equal("nothing", []any{len(back), err}, []any{0, nil})
 	e.audit()
 }
@@ -83,7 +84,7 @@ func jobGoesOn(e *env) {
 	job.Choice = "all"
 	ctx, cut := context.WithCancel(e.ctx)
 	e.h.LoseReply(1, 1)
-	first, _, err := e.resubmitMany(ctx, &job, broker.ResubmitOptions{Rate: 400}, func(n int) {
+	first, _, err := e.resubmitMany(ctx, &job, model.ResubmitOptions{Rate: 400}, func(n int) {
 		if n == 60 {
 			cut()
 		}
@@ -97,9 +98,9 @@ func jobGoesOn(e *env) {
 		e.t.Fatalf("the job is told as %+v, %v", jobs, err)
 	}
 	e.h.LoseCall(0, 1)
-	second, refused, err := e.resubmitMany(e.ctx, &jobs[0], broker.ResubmitOptions{}, nil)
+	second, refused, err := e.resubmitMany(e.ctx, &jobs[0], model.ResubmitOptions{}, nil)
 	e.equal("the rest", []any{len(first) + len(second), len(refused), err, jobs[0].Moved}, []any{many, 0, nil, many})
-	e.equal("dead", e.walk(plainQueue, broker.DeadLetterWalk{}), "[later]")
+	e.equal("dead", e.walk(plainQueue, model.DeadLetterWalk{}), "[later]")
 	e.equal("each once, in order", e.drainAll(plainQueue), fmt.Sprint(numbered("m", many)))
 	e.audit()
 }
@@ -109,16 +110,16 @@ func oneGoesOn(e *env) {
 	job := e.plan(plainQueue)
 	early := job
 	ctx, cut := context.WithCancel(e.ctx)
-	_, _, err := e.resubmitMany(ctx, &job, broker.ResubmitOptions{}, func(int) { cut() })
+	_, _, err := e.resubmitMany(ctx, &job, model.ResubmitOptions{}, func(int) { cut() })
 	e.equal("cut short", []any{errors.Is(err, context.Canceled), job.Moved > 0, job.Moved < 60}, "[true true true]")
 	late := job
-	_, _, err = e.resubmitMany(e.ctx, &early, broker.ResubmitOptions{}, nil)
+	_, _, err = e.resubmitMany(e.ctx, &early, model.ResubmitOptions{}, nil)
 	e.wantErr("one that would begin it again", err, broker.ErrJobElsewhere)
-	_, _, err = e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+	_, _, err = e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 	e.equal("one goes on", []any{job.Moved, err}, []any{60, nil})
 	e.dying(plainQueue, 1)
 	late.Last += 100
-	_, _, err = e.resubmitMany(e.ctx, &late, broker.ResubmitOptions{}, nil)
+	_, _, err = e.resubmitMany(e.ctx, &late, model.ResubmitOptions{}, nil)
 	e.wantErr("one that comes too late", err, broker.ErrJobElsewhere)
 	e.equal("dead", len(e.dead(plainQueue)), 1)
 	e.equal("each once", e.drainAll(plainQueue), fmt.Sprint(numbered("m", 60)))
@@ -127,7 +128,7 @@ func oneGoesOn(e *env) {
 func manyToOff(e *env) {
 	e.dying(plainQueue, 10)
 	job := e.plan(plainQueue)
-	_, _, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{Rate: 16}, func(n int) {
+	_, _, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{Rate: 16}, func(n int) {
 		if n == 4 {
 			e.status(plainQueue, broker.QueueDisabled)
 		}
@@ -138,7 +139,7 @@ func manyToOff(e *env) {
 	e.wantErr("to a queue that is off", err, broker.ErrQueueDisabled)
 	e.equal("it says what to do", contains(err.Error(), "parley queue enable plain"), true)
 	e.status(plainQueue, broker.QueueActive)
-	_, _, err = e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+	_, _, err = e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 	e.equal("and on", []any{job.Moved, err}, []any{10, nil})
 	e.equal("each once", e.drainAll(plainQueue), fmt.Sprint(numbered("m", 10)))
 }
@@ -150,7 +151,7 @@ func someRefused(e *env) {
 	e.bury(workQueue, e.stored(workQueue, "talk").SequenceNumber, seqs[0], seqs[1])
 	e.dialog.end(e.dead(workQueue)[0].Conversation, 0)
 	job := e.plan(workQueue)
-	back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+	back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 	e.equal("came back and not", []any{back, len(refused), err, job.Refused}, []any{seqs, 1, nil, 1})
 	e.audit()
 }

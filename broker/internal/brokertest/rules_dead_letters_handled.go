@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // handledDeadLetterRules test dead letters that a host's handler receives, or that another client repairs.
@@ -15,9 +16,9 @@ var handledDeadLetterRules = []test{
 		e.alter(plainQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
 		e.sendSession(plainQueue, "s", "m", "behind")
 		w := e.open(plainQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("m")))
+		w.want(model.DeadLettered, deadLetter(w.one("m")))
 		w.none()
-		e.equal("handled", handled(e, func(u *broker.Unit) broker.Settlement { return commit(u) }).Consequence, broker.Committed)
+		e.equal("handled", handled(e, func(u *model.Unit) model.Settlement { return commit(u) }).Consequence, model.Committed)
 		e.equal("goes on", w.drain(), "[behind]")
 		e.audit()
 	}},
@@ -50,7 +51,7 @@ var handledDeadLetterRules = []test{
 		sweep("[]")
 		e.died("n")
 		e.equal("by a reader that the poll began", e.drainAll(deadPath), "[n]")
-		_, err := e.h.Broker.OpenReader(e.ctx, transferPath, broker.ReaderOptions{Slots: 1})
+		_, err := e.h.Broker.OpenReader(e.ctx, transferPath, model.ReaderOptions{Slots: 1})
 		e.wantErr("a reader of transfer dead letters", err, broker.ErrInvalid)
 		e.audit()
 	}},
@@ -65,7 +66,7 @@ func (e *env) died(ids ...string) {
 	e.send(plainQueue, ids...)
 	w := e.open(plainQueue, 1)
 	for _, id := range ids {
-		w.want(broker.DeadLettered, deadLetter(w.one(id)))
+		w.want(model.DeadLettered, deadLetter(w.one(id)))
 	}
 	w.close()
 }
@@ -74,7 +75,7 @@ func restingDeadLetters(e *env) {
 	ids := []string{"a", "b", "c", "d"}
 	e.died(ids...)
 	for _, d := range e.token.take(deadPath, 4, ids...) {
-		e.token.settle(deadPath, d.Token, pause(nil, time.Hour), broker.RolledBack)
+		e.token.settle(deadPath, d.Token, pause(nil, time.Hour), model.RolledBack)
 	}
 	e.token.take(deadPath, 4)
 	e.equal("counted", e.queue(plainQueue).Counts.DeadLetter, 4)
@@ -87,7 +88,7 @@ func restingDeadLetters(e *env) {
 		e.t.Fatal(err)
 	}
 	e.advance(time.Hour)
-	e.token.settle(deadPath, e.token.take(deadPath, 1, "c")[0].Token, pause(nil, time.Hour), broker.RolledBack)
+	e.token.settle(deadPath, e.token.take(deadPath, 1, "c")[0].Token, pause(nil, time.Hour), model.RolledBack)
 	e.audit()
 	n, err := e.h.Broker.Purge(e.ctx, deadPath)
 	e.equal("purged", []any{n, err, e.queue(plainQueue).Counts.DeadLetter}, "[2 <nil> 0]")
@@ -103,16 +104,16 @@ func repairedDeadLetter(e *env) {
 	}
 	w := e.open(plainQueue, 1)
 	w.fail(w.one("m"))
-	w.want(broker.DeadLettered, failure(w.one("m")))
+	w.want(model.DeadLettered, failure(w.one("m")))
 	d := e.open(deadPath, 1)
 	u := d.one("m")
 	got := u.Messages[0]
 	e.equal("the dead letter", []any{got.SequenceNumber, got.SessionID, got.Properties["k"], got.DeliveryCount, u.Group}, "[1 s v 2 ]")
 	for name, want := range map[string]string{
-		broker.PropertyDeadLetterReason: broker.ReasonMaxDeliveryCount, broker.PropertyDeadLetterSource: plainQueue, broker.PropertyLastError: "HandlerError: it broke",
-		broker.PropertyDeadLetterDescription: "the message could not be consumed after 2 delivery attempts",
+		model.PropertyDeadLetterReason: model.ReasonMaxDeliveryCount, model.PropertyDeadLetterSource: plainQueue, model.PropertyLastError: "HandlerError: it broke",
+		model.PropertyDeadLetterDescription: "the message could not be consumed after 2 delivery attempts",
 	} {
-		value, ok := got.DeadLetterProperty(name)
+		value, ok := model.DeadLetterProperty(&got, name)
 		e.equal(name, []any{value, ok}, []any{want, true})
 	}
 	e.equal("attempts", len(got.Dead.Attempts), 2)
@@ -125,7 +126,7 @@ func repairedDeadLetter(e *env) {
 }
 
 // handled receives the dead letter m of plainQueue as a host's handler would, and settles it with settlement.
-func handled(e *env, settlement func(u *broker.Unit) broker.Settlement) broker.SettleResult {
+func handled(e *env, settlement func(u *model.Unit) model.Settlement) model.SettleResult {
 	e.t.Helper()
 	w := e.open(deadPath, 1)
 	defer w.close()
@@ -136,7 +137,7 @@ func failedRepair(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 1 })
 	e.died("m", "other")
 	for i, rest := range []time.Duration{1, 1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300} { // in seconds
-		e.equal("a failure", handled(e, failure).Consequence, broker.RolledBack)
+		e.equal("a failure", handled(e, failure).Consequence, model.RolledBack)
 		if i == 0 {
 			e.equal("held up", e.drainAll(deadPath), "[other]")
 		}
@@ -144,16 +145,16 @@ func failedRepair(e *env) {
 		e.equal("still at rest", e.queue(plainQueue).DeadLetters.Retrying, 1)
 		e.advance(time.Millisecond)
 	}
-	handled(e, func(u *broker.Unit) broker.Settlement {
+	handled(e, func(u *model.Unit) model.Settlement {
 		e.equal("its counts", u.Messages[0].DeliveryCount, 0)
 		return pause(u, 24*time.Hour)
 	})
 	e.equal("dead letters", []any{len(e.dead(plainQueue)), e.queue(plainQueue).Counts.DeadLetter}, "[1 1]")
 	e.advance(24 * time.Hour)
-	refused := handled(e, func(u *broker.Unit) broker.Settlement {
-		return commit(u, broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"})
+	refused := handled(e, func(u *model.Unit) model.Settlement {
+		return commit(u, model.Effect{Kind: model.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"})
 	})
-	e.equal("a commit that is refused", refused.Consequence, broker.Refused)
+	e.equal("a commit that is refused", refused.Consequence, model.Refused)
 	e.equal("rests", e.drainAll(deadPath), "[]")
 	e.advance(5 * time.Minute)
 	e.equal("and comes again", e.drainAll(deadPath), "[m]")
@@ -163,19 +164,19 @@ func failedRepair(e *env) {
 func buriedTwice(e *env) {
 	e.died("m")
 	r := handled(e, deadLetter)
-	e.equal("consequence", r.Consequence, broker.Refused)
+	e.equal("consequence", r.Consequence, model.Refused)
 	e.wantErr("as a whole", r.Err, broker.ErrDeadLetterAgain)
 	e.equal("rests", e.drainAll(deadPath), "[]")
 	for _, eff := range []struct {
-		broker.Effect
+		model.Effect
 		want error
-	}{{bury(0, "Again"), broker.ErrDeadLetterAgain}, {broker.Effect{Kind: broker.EffectDefer}, broker.ErrDeferDead}} {
+	}{{bury(0, "Again"), broker.ErrDeadLetterAgain}, {model.Effect{Kind: model.EffectDefer}, broker.ErrDeferDead}} {
 		e.advance(5 * time.Minute)
-		r = handled(e, func(u *broker.Unit) broker.Settlement {
+		r = handled(e, func(u *model.Unit) model.Settlement {
 			e.wantErr("staged", e.h.Broker.CheckEffect(e.ctx, u, &eff.Effect), eff.want)
 			return commit(u, eff.Effect, sendOut("never"))
 		})
-		e.equal("consequence", r.Consequence, broker.Refused)
+		e.equal("consequence", r.Consequence, model.Refused)
 		e.wantErr("committed", r.Err, eff.want)
 	}
 	e.equal("as it was", reasons(e, plainQueue), "[m Unwanted]")
@@ -186,14 +187,14 @@ func buriedTwice(e *env) {
 func endedByRepair(e *env) {
 	e.dialog.say(e.dialog.begin(), "m0", "m1")
 	w := e.open(workQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+	w.want(model.DeadLettered, deadLetter(w.one("m0")))
 	dead := broker.FormatDeadLetterPath(workQueue)
 	d := e.open(dead, 1)
 	u := d.one("m0")
-	end := broker.Effect{Kind: broker.EffectEnd, Conversation: u.Messages[0].Conversation, Code: 7, Text: "it cannot be repaired"}
+	end := model.Effect{Kind: model.EffectEnd, Conversation: u.Messages[0].Conversation, Code: 7, Text: "it cannot be repaired"}
 	held := w.one("m1")
 	e.wantErr("while somebody has the conversation", d.settle(commit(u, end)).Err, broker.ErrGroupLocked)
-	w.want(broker.Released, release(held))
+	w.want(model.Released, release(held))
 	e.advance(time.Second)
 	d.commit(d.one("m0"), end)
 	w.none()
@@ -209,7 +210,7 @@ func lostRepair(e *env) {
 	w.window(1, 1)
 	rep := e.expire()
 	e.equal("deaths", len(rep.DeadReaders), 3)
-	e.equal("where", []any{rep.DeadReaders[0].Queue, rep.DeadReaders[0].Consequence}, []any{deadPath, broker.RolledBack})
+	e.equal("where", []any{rep.DeadReaders[0].Queue, rep.DeadReaders[0].Consequence}, []any{deadPath, model.RolledBack})
 	e.equal("handed out again", e.drainAll(deadPath), "[m0 m1 m2]")
 	e.audit()
 }
@@ -221,7 +222,7 @@ func repairedCopy(e *env) {
 	u := w.one("m")
 	back := sendTo(path("a"), "repaired")
 	e.wantErr("by a handler of the subscription", e.h.Broker.CheckEffect(e.ctx, u, &back), broker.ErrSubscriptionSend)
-	w.want(broker.DeadLettered, deadLetter(u))
+	w.want(model.DeadLettered, deadLetter(u))
 	d := e.open(broker.FormatDeadLetterPath(path("a")), 1)
 	u = d.one("m")
 	other := sendTo(path("b"), "repaired")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // manyDeadLetterRules test walks over all dead letters of a queue.
@@ -26,7 +27,7 @@ func (e *env) bury(queue string, seqs ...int64) {
 }
 
 // walk returns the names of the dead letters that a walk visits.
-func (e *env) walk(queue string, w broker.DeadLetterWalk) []string {
+func (e *env) walk(queue string, w model.DeadLetterWalk) []string {
 	e.t.Helper()
 	names := []string{}
 	err := e.h.Broker.WalkDead(e.ctx, queue, w, func(m *broker.Message) bool {
@@ -47,14 +48,14 @@ func walkInOrder(e *env) {
 		e.t.Fatal(err)
 	}
 	e.bury(plainQueue, seqs[1], seqs[4])
-	e.equal("all", e.walk(plainQueue, broker.DeadLetterWalk{}), "[m0 m1 m2 m3 m4]")
-	e.equal("from the third", e.walk(plainQueue, broker.DeadLetterWalk{From: seqs[2]}), "[m2 m3 m4]")
-	e.equal("those that were there", e.walk(plainQueue, broker.DeadLetterWalk{Last: plan.Last}), "[m0 m2 m3]")
-	e.equal("two", e.walk(plainQueue, broker.DeadLetterWalk{Most: 2}), "[m0 m1]")
-	e.equal("none", e.walk(sinkQueue, broker.DeadLetterWalk{Bodies: true}), "[]")
-	e.wantErr("of no queue", e.h.Broker.WalkDead(e.ctx, "nowhere", broker.DeadLetterWalk{}, nil), broker.ErrUnknownEntity)
+	e.equal("all", e.walk(plainQueue, model.DeadLetterWalk{}), "[m0 m1 m2 m3 m4]")
+	e.equal("from the third", e.walk(plainQueue, model.DeadLetterWalk{From: seqs[2]}), "[m2 m3 m4]")
+	e.equal("those that were there", e.walk(plainQueue, model.DeadLetterWalk{Last: plan.Last}), "[m0 m2 m3]")
+	e.equal("two", e.walk(plainQueue, model.DeadLetterWalk{Most: 2}), "[m0 m1]")
+	e.equal("none", e.walk(sinkQueue, model.DeadLetterWalk{Bodies: true}), "[]")
+	e.wantErr("of no queue", e.h.Broker.WalkDead(e.ctx, "nowhere", model.DeadLetterWalk{}, nil), broker.ErrUnknownEntity)
 	told := 0
-	err = e.h.Broker.WalkDead(e.ctx, plainQueue, broker.DeadLetterWalk{}, func(*broker.Message) bool { told++; return told < 3 })
+	err = e.h.Broker.WalkDead(e.ctx, plainQueue, model.DeadLetterWalk{}, func(*broker.Message) bool { told++; return told < 3 })
 	e.equal("until it is enough", []any{told, err}, []any{3, nil})
 }
 
@@ -73,7 +74,7 @@ func walkWanted(e *env) {
 	}
 	for _, whole := range []bool{false, true} {
 		i, list := 0, e.dead(workQueue)
-		err := e.h.Broker.WalkDead(e.ctx, workQueue, broker.DeadLetterWalk{Bodies: whole}, func(m *broker.Message) bool {
+		err := e.h.Broker.WalkDead(e.ctx, workQueue, model.DeadLetterWalk{Bodies: whole}, func(m *broker.Message) bool {
 			want := list[i]
 			if !whole {
 				want.Omitted, want.Body = len(want.Body), nil
@@ -89,8 +90,8 @@ func walkWanted(e *env) {
 		e.equal("told", []any{i, err}, []any{len(list), nil})
 	}
 	large := func(m *broker.Message) bool { return m.Body == nil && m.Size() >= 2 }
-	e.equal("chosen by size", e.walk(workQueue, broker.DeadLetterWalk{Wanted: large, Bodies: true, From: 1}), "[m1 m2]")
-	e.equal("the first of them", e.walk(workQueue, broker.DeadLetterWalk{Wanted: large, Most: 1}), "[m1]")
+	e.equal("chosen by size", e.walk(workQueue, model.DeadLetterWalk{Wanted: large, Bodies: true, From: 1}), "[m1 m2]")
+	e.equal("the first of them", e.walk(workQueue, model.DeadLetterWalk{Wanted: large, Most: 1}), "[m1]")
 }
 
 func walkPages(e *env) {
@@ -111,11 +112,11 @@ func walkPages(e *env) {
 		}
 	}
 	for range many {
-		w.want(broker.DeadLettered, deadLetter(w.receive().Units[0]))
+		w.want(model.DeadLettered, deadLetter(w.receive().Units[0]))
 	}
 	for _, bodies := range []bool{false, true} {
 		next, bytes := 0, 0
-		err := e.h.Broker.WalkDead(e.ctx, plainQueue, broker.DeadLetterWalk{Bodies: bodies}, func(m *broker.Message) bool {
+		err := e.h.Broker.WalkDead(e.ctx, plainQueue, model.DeadLetterWalk{Bodies: bodies}, func(m *broker.Message) bool {
 			if m.MessageID != fmt.Sprint("m", next) {
 				e.t.Fatalf("number %d is %s", next, m.MessageID)
 			}
@@ -142,10 +143,10 @@ func keptForAnHour(e *env) {
 	held := e.token.take(path, 1, "m0")[0]
 	e.equal("not before", len(e.dead(plainQueue)), 451)
 	e.advance(time.Second)
-	e.equal("what is held stays", e.walk(plainQueue, broker.DeadLetterWalk{}), "[m0 late]")
-	e.token.settle(path, held.Token, release(held.Unit), broker.Released)
+	e.equal("what is held stays", e.walk(plainQueue, model.DeadLetterWalk{}), "[m0 late]")
+	e.token.settle(path, held.Token, release(held.Unit), model.Released)
 	e.advance(2 * time.Second)
-	e.equal("until it is given back", e.walk(plainQueue, broker.DeadLetterWalk{}), "[late]")
+	e.equal("until it is given back", e.walk(plainQueue, model.DeadLetterWalk{}), "[late]")
 	counted := int64(0)
 	for _, ev := range e.events(plainQueue, "dead_letters_forgotten") {
 		counted += ev.Fields["messages"].(int64)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // singleDeadLetterRules are about single messages that a unit dead-letters while it commits (ST-4, DC-1).
@@ -27,7 +28,7 @@ func someOfSeveral(e *env) {
 	u := w.one(numbered("m", 5)...)
 	w.fail(u)
 	for i := range 4 { // each has failed once now
-		w.want(broker.Released, release(w.one("m0")))
+		w.want(model.Released, release(w.one("m0")))
 		if i == 0 {
 			e.equal("records", e.snapshot(plainQueue).Attempts, 5)
 		}
@@ -62,7 +63,7 @@ func allOfSeveral(e *env) {
 	w := e.open(workQueue, 1)
 	w.top = 2
 	rep := w.settleTake(commit(w.one("m0", "m1"), bury(1, "B"), bury(0, "A"), sendOut("out")))
-	e.equal("consequence", rep.Results[0].Consequence, broker.Committed)
+	e.equal("consequence", rep.Results[0].Consequence, model.Committed)
 	e.equal("handed over", names(rep.Units), "[m2]")
 	e.equal("dead", reasons(e, workQueue), "[m0 A m1 B]")
 	e.equal("sent", e.drainAll(sinkQueue), "[out]")
@@ -75,7 +76,7 @@ func onePlain(e *env) {
 	units := w.receive().Units
 	rep := w.settleTake(commit(units[0]), commit(units[1], sendOut("out"), bury(0, "Bad")), commit(units[2]))
 	for _, r := range rep.Results {
-		e.equal("consequence", r.Consequence, broker.Committed)
+		e.equal("consequence", r.Consequence, model.Committed)
 	}
 	e.equal("dead", reasons(e, plainQueue), "[p1 Bad]")
 	e.equal("sent", e.drainAll(sinkQueue), "[out]")
@@ -96,12 +97,12 @@ func refusedSingles(e *env) {
 	w := e.open(workQueue, 1)
 	w.top = 2
 	u := w.one("m0", "m1")
-	r := w.settle(commit(u, bury(0, "Bad"), broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}))
-	e.equal("consequence", r.Consequence, broker.Refused)
+	r := w.settle(commit(u, bury(0, "Bad"), model.Effect{Kind: model.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"}))
+	e.equal("consequence", r.Consequence, model.Refused)
 	e.equal("dead", reasons(e, workQueue), "[]")
 	e.equal("back in order", w.drain(), "[m0 m1]")
-	e.wantErr("a message that is not there", e.h.Broker.CheckEffect(e.ctx, u, &broker.Effect{Kind: broker.EffectDeadLetter, Index: 2}), broker.ErrUnknownMessage)
-	e.wantErr("one below the first", e.h.Broker.CheckEffect(e.ctx, u, &broker.Effect{Kind: broker.EffectDeadLetter, Index: -1}), broker.ErrUnknownMessage)
+	e.wantErr("a message that is not there", e.h.Broker.CheckEffect(e.ctx, u, &model.Effect{Kind: model.EffectDeadLetter, Index: 2}), broker.ErrUnknownMessage)
+	e.wantErr("one below the first", e.h.Broker.CheckEffect(e.ctx, u, &model.Effect{Kind: model.EffectDeadLetter, Index: -1}), broker.ErrUnknownMessage)
 	e.audit()
 }
 
@@ -143,7 +144,7 @@ func tokenSingles(e *env) {
 	w := e.open(workQueue, 1)
 	w.commit(w.one("m0"), bury(0, "Bad"))
 	dead := broker.FormatDeadLetterPath(workQueue)
-	got, err := e.h.Broker.Receive(e.ctx, dead, broker.ReceiveOptions{Max: 1, Top: 1})
+	got, err := e.h.Broker.Receive(e.ctx, dead, model.ReceiveOptions{Max: 1, Top: 1})
 	if err != nil || len(got) != 1 {
 		e.t.Fatalf("receive the dead letter: %d units, %v", len(got), err)
 	}
@@ -160,7 +161,7 @@ func endAfterSingles(e *env) {
 	h := e.dialog.begunTarget("m0", "m1", "m2")
 	w := e.open(workQueue, 1)
 	w.top = 2
-	w.commit(w.one("m0", "m1"), bury(0, "Bad"), bury(1, "Worse"), broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("reply")})
+	w.commit(w.one("m0", "m1"), bury(0, "Bad"), bury(1, "Worse"), model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("reply")})
 	e.equal("ended here", w.drain(), "[]")
 	e.equal("dead", reasons(e, workQueue), "[m0 Bad m1 Worse]")
 	far := e.drainAll(homeQueue)

@@ -5,16 +5,17 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // toldDeadLetterRules test the dead_letters event.
 var toldDeadLetterRules = []test{
 	{"the first dead letter of a reason is told, and again after a quiet time (BT-10)", func(e *env) {
-		e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: broker.EventDeadLetters, Queue: plainQueue, To: homeSvc}}})
+		e.apply(broker.Definitions{Notify: []broker.EventNotification{{Event: model.EventDeadLetters, Queue: plainQueue, To: homeSvc}}})
 		die := func(id, reason string) {
 			e.send(plainQueue, id)
 			w := e.open(plainQueue, 1)
-			w.want(broker.DeadLettered, broker.Settlement{Unit: w.one(id), Verdict: broker.VerdictDeadLetter, Reason: reason})
+			w.want(model.DeadLettered, model.Settlement{Unit: w.one(id), Verdict: model.VerdictDeadLetter, Reason: reason})
 			w.close()
 		}
 		die("m0", "Bad")
@@ -25,7 +26,7 @@ var toldDeadLetterRules = []test{
 		e.advance(10 * time.Minute)
 		die("m4", "Bad")
 		var told []any
-		for _, ev := range e.events(plainQueue, broker.EventDeadLetters) {
+		for _, ev := range e.events(plainQueue, model.EventDeadLetters) {
 			told = append(told, ev.Fields["message_id"], ev.Fields["reason"], ev.Fields["path"])
 		}
 		e.equal("events", told, "[m0 Bad plain/$DeadLetterQueue m2 Worse plain/$DeadLetterQueue m4 Bad plain/$DeadLetterQueue]")
@@ -44,7 +45,7 @@ var toldDeadLetterRules = []test{
 				e.send(plainQueue, id)
 				w.commit(w.one(id), bury(0, "reason "+id))
 			}
-			e.equal("events", len(e.events(plainQueue, broker.EventDeadLetters)), want)
+			e.equal("events", len(e.events(plainQueue, model.EventDeadLetters)), want)
 		}
 		die(105, 101) // one event for each of the first 100 reasons, and one for all the rest
 		e.advance(10 * time.Minute)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // defaultRules are about what a queue without settings keeps from being lost or overtaken.
@@ -12,7 +13,7 @@ var defaultRules = []test{
 		e.withDefaultOrder(workQueue)
 		e.sendSession(workQueue, "a", "m0", "m1")
 		w := e.open(workQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+		w.want(model.DeadLettered, deadLetter(w.one("m0")))
 		w.none()
 		e.parking.resubmit(1)
 		e.equal("in order", w.drain(), "[m0 m1]")
@@ -22,7 +23,7 @@ var defaultRules = []test{
 		e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter, q.ForwardDeadTo = "", sinkQueue })
 		e.sendSession(workQueue, "a", "m0", "m1")
 		w := e.open(workQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+		w.want(model.DeadLettered, deadLetter(w.one("m0")))
 		e.equal("goes on", w.drain(), "[m1]")
 	}},
 	{"a side whose END gets no answer closes after a week", func(e *env) {
@@ -50,7 +51,7 @@ var defaultRules = []test{
 		kept, err := e.h.Broker.Peek(e.ctx, broker.FormatTransferDeadLetterPath(plainQueue), 0, 10)
 		e.equal("peeked", err, nil)
 		e.equal("kept", messageIDs(kept), "[a]")
-		e.equal("reason", kept[0].Dead.Reason, broker.ReasonJobBeingCancelled)
+		e.equal("reason", kept[0].Dead.Reason, model.ReasonJobBeingCancelled)
 	}},
 }
 
@@ -65,19 +66,19 @@ func dialogWaitsByDefault(e *env) {
 	request.IsCall = true
 	_, err := e.h.Broker.SendOn(e.ctx, e.dialog.begin(), request)
 	e.equal("sent", err, nil)
-	w.want(broker.DeadLettered, deadLetter(w.one("call")))
+	w.want(model.DeadLettered, deadLetter(w.one("call")))
 
 	c := e.dialog.begin()
 	e.dialog.say(c, "m0")
 	first := w.one("m0")
 	w.commit(first, arm(first.Messages[0].Conversation, time.Second))
 	e.advance(time.Second)
-	w.want(broker.DeadLettered, deadLetter(w.one("Timer")))
+	w.want(model.DeadLettered, deadLetter(w.one("Timer")))
 	e.equal("parked so far", e.queue(workQueue).Parked, 0)
 
 	e.dialog.say(c, "m1", "m2")
 	failed := w.one("m1")
-	w.want(broker.DeadLettered, deadLetter(failed))
+	w.want(model.DeadLettered, deadLetter(failed))
 	w.none()
 	e.parking.resubmit(failed.Messages[0].SequenceNumber)
 	e.equal("in order", w.drain(), "[m1 m2]")
@@ -91,7 +92,7 @@ func timerCountsMissed(e *env) {
 		defer w.close()
 		u := w.one("Timer")
 		w.commit(u)
-		return u.Messages[0].Properties[broker.PropertyMissed]
+		return u.Messages[0].Properties[model.PropertyMissed]
 	}
 	e.advance(40 * time.Second)
 	e.equal("after an outage", missed(), "3")
@@ -112,7 +113,7 @@ func sentBack(e *env) {
 	e.told(message("a"), message("b"))
 	w := e.open(onceQueue, 1)
 	w.commit(w.one("a"), sendTo(onceQueue, "a"), sendTo(onceQueue, "b"))
-	w.want(broker.DeadLettered, deadLetter(w.one("b")))
+	w.want(model.DeadLettered, deadLetter(w.one("b")))
 	repairer := e.open(broker.FormatDeadLetterPath(onceQueue), 1)
 	repairer.commit(repairer.one("b"), sendTo(onceQueue, "b"))
 	e.transmitAll(onceQueue)

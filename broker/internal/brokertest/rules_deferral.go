@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // deferralRules test deferred messages, which are received by their numbers.
@@ -27,15 +28,15 @@ var deferralRules = []test{
 func (ts tokens) putAside(queue, id string) {
 	ts.t.Helper()
 	d := ts.take(queue, 1, id)[0]
-	ts.settle(queue, d.Token, setAside, broker.Deferred)
+	ts.settle(queue, d.Token, setAside, model.Deferred)
 }
 
-var setAside = broker.Settlement{Verdict: broker.VerdictDefer}
+var setAside = model.Settlement{Verdict: model.VerdictDefer}
 
 // recall receives deferred messages by their numbers, and asserts that they are ids.
-func (ts tokens) recall(queue string, ids string, numbers ...int64) []broker.Delivery {
+func (ts tokens) recall(queue string, ids string, numbers ...int64) []model.Delivery {
 	ts.t.Helper()
-	got, err := ts.h.Broker.Receive(ts.ctx, queue, broker.ReceiveOptions{Numbers: numbers})
+	got, err := ts.h.Broker.Receive(ts.ctx, queue, model.ReceiveOptions{Numbers: numbers})
 	ts.equal("received by number", []any{deliveryNames(got), err}, fmt.Sprintf("[[%s] <nil>]", ids))
 	return got
 }
@@ -53,7 +54,7 @@ func byNumberOnly(e *env) {
 	e.equal("it has its session and number", []any{d.Unit.Messages[0].SessionID, d.Unit.Messages[0].SequenceNumber, d.Unit.Group}, []any{"x", seqs[0], ""})
 	e.equal("held", e.queue(plainQueue).Counts, broker.Counts{Locked: 1, Total: 1})
 	e.audit()
-	e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+	e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 	e.equal("gone", e.queue(plainQueue).Counts, broker.Counts{})
 	e.audit()
 }
@@ -65,7 +66,7 @@ func allOrNone(e *env) {
 	}
 	held := e.token.recall(plainQueue, "m2", seqs[2])[0]
 	for what, n := range map[string]int64{"one that waits": seqs[3], "one that somebody has": seqs[2], "one that never was": 99} {
-		_, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Numbers: []int64{seqs[0], n, seqs[1]}})
+		_, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Numbers: []int64{seqs[0], n, seqs[1]}})
 		e.wantErr("together with "+what, err, broker.ErrUnknownMessage)
 		e.equal(fmt.Sprintf("%v names it alone", err), []bool{contains(err.Error(), fmt.Sprintf(": %d;", n))}, "[true]")
 		e.equal("untouched", e.queue(plainQueue).Counts, broker.Counts{Ready: 1, Deferred: 2, Locked: 1, Total: 4})
@@ -74,9 +75,9 @@ func allOrNone(e *env) {
 	for i := range many {
 		many[i] = int64(i + 1)
 	}
-	_, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Numbers: many})
+	_, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Numbers: many})
 	e.wantErr("too many", err, broker.ErrInvalid)
-	e.token.settle(plainQueue, held.Token, commit(held.Unit), broker.Committed)
+	e.token.settle(plainQueue, held.Token, commit(held.Unit), model.Committed)
 	e.token.recall(plainQueue, "m1 m0", seqs[1], seqs[0], seqs[1])
 	e.audit()
 }
@@ -87,23 +88,23 @@ func deferredAgain(e *env) {
 	again := func(what string, deliveries int) {
 		e.t.Helper()
 		m := e.stored(plainQueue, "m0")
-		e.equal(what, []any{m.Place, m.DeliveryCount}, []any{broker.PlaceDeferred, deliveries})
+		e.equal(what, []any{m.Place, m.DeliveryCount}, []any{model.PlaceDeferred, deliveries})
 		e.audit()
 	}
-	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, failure(nil), model.RolledBack)
 	again("abandoned", 1)
-	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, pause(nil, time.Hour), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, pause(nil, time.Hour), model.RolledBack)
 	again("abandoned for an hour", 2)
-	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, release(nil), model.Released)
 	again("released", 2)
-	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, setAside, broker.Deferred)
+	e.token.settle(plainQueue, e.token.recall(plainQueue, "m0", seqs[0])[0].Token, setAside, model.Deferred)
 	again("deferred again", 2)
 	e.token.recall(plainQueue, "m0", seqs[0])
 	e.advance(tokenLock + time.Millisecond)
 	again("its lock ended", 3)
 	d := e.token.recall(plainQueue, "m0", seqs[0])[0]
 	e.equal("delivery", d.Unit.Messages[0].Delivery(), 4)
-	e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+	e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 	e.equal("the other one was never held up", e.drainAll(plainQueue), "[m1]")
 	e.equal("left", len(e.snapshot(plainQueue).Messages), 0)
 	e.audit()
@@ -114,9 +115,9 @@ func deferredDies(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.MaxDelivery, q.Poison.On = 1, false })
 	seqs := e.sendSession(workQueue, "x", "m0", "m1")
 	e.token.putAside(workQueue, "m0")
-	e.token.settle(workQueue, e.token.recall(workQueue, "m0", seqs[0])[0].Token, failure(nil), broker.DeadLettered)
+	e.token.settle(workQueue, e.token.recall(workQueue, "m0", seqs[0])[0].Token, failure(nil), model.DeadLettered)
 	d := e.dead(workQueue)
-	e.equal("dead", []any{len(d), d[0].Dead.Reason, d[0].SessionID, d[0].Dead.Parks}, []any{1, broker.ReasonMaxDeliveryCount, "x", false})
+	e.equal("dead", []any{len(d), d[0].Dead.Reason, d[0].SessionID, d[0].Dead.Parks}, []any{1, model.ReasonMaxDeliveryCount, "x", false})
 	if _, err := e.h.Broker.Resubmit(e.ctx, workQueue, seqs[0]); err != nil {
 		e.t.Fatal(err)
 	}
@@ -127,12 +128,12 @@ func deferredDies(e *env) {
 func deferCountsNothing(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery = 2 })
 	seqs := e.send(plainQueue, "m")
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, failure(nil), model.RolledBack)
 	e.token.putAside(plainQueue, "m")
 	for range 3 {
 		d := e.token.recall(plainQueue, "m", seqs[0])[0]
 		e.equal("delivery", d.Unit.Messages[0].Delivery(), 2)
-		e.token.settle(plainQueue, d.Token, setAside, broker.Deferred)
+		e.token.settle(plainQueue, d.Token, setAside, model.Deferred)
 	}
 	e.audit()
 }
@@ -150,11 +151,11 @@ func deferredExpires(e *env) {
 		e.keepFor(5 * time.Second)
 		e.equal("still there", e.queue(plainQueue).Counts.Deferred, 2)
 		e.audit()
-		_, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Numbers: []int64{other, seq}})
+		_, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Numbers: []int64{other, seq}})
 		e.wantErr("too late", err, broker.ErrUnknownMessage)
 		e.equal("the other one", ids(e.snapshot(plainQueue))[:1], "[m]")
 		d := e.token.recall(plainQueue, "m", other)[0]
-		e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+		e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 		e.alter(plainQueue, func(q *broker.QueueSettings) { q.DefaultTTL = 0 })
 		e.keep()
 	}
@@ -185,14 +186,14 @@ func deferOfUnit(e *env) {
 	w := e.open(workQueue, 1)
 	w.top = 3
 	u := w.one("m0", "m1", "m2")
-	aside := func(i int) broker.Effect { return broker.Effect{Kind: broker.EffectDefer, Index: i} }
+	aside := func(i int) model.Effect { return model.Effect{Kind: model.EffectDefer, Index: i} }
 	w.commit(u, aside(0), bury(1, "First"), aside(1), aside(2), bury(2, "Last"), sendOut("out"))
 	e.transmitAll(workQueue)
 	e.equal("dead", reasons(e, workQueue), "[m2 Last]")
 	e.equal("counts", e.queue(workQueue).Counts, broker.Counts{Ready: 1, Deferred: 2, DeadLetter: 1, Total: 4})
 	e.equal("sent", e.drainAll(sinkQueue), "[out]")
 	w.commit(w.one("m3"))
-	_, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{{Unit: u, Verdict: broker.VerdictDefer}}})
+	_, err := w.turn(model.TurnRequest{Settle: []model.Settlement{{Unit: u, Verdict: model.VerdictDefer}}})
 	e.wantErr("a verdict for tokens", err, broker.ErrInvalid)
 	e.token.recall(workQueue, "m0 m1", seqs[0], seqs[1])
 	e.audit()
@@ -204,14 +205,14 @@ func noDialogDeferred(e *env) {
 	d := e.token.take(workQueue, 1, "m0")[0]
 	r, err := e.h.Broker.Settle(e.ctx, workQueue, d.Token, setAside)
 	e.wantErr("defer", err, broker.ErrDeferDialog)
-	e.equal("led to", r.Consequence, broker.Refused)
+	e.equal("led to", r.Consequence, model.Refused)
 	e.audit()
-	e.token.settle(workQueue, d.Token, commit(d.Unit), broker.Committed)
+	e.token.settle(workQueue, d.Token, commit(d.Unit), model.Committed)
 	w := e.open(workQueue, 1)
 	u := w.one("m1")
-	eff := broker.Effect{Kind: broker.EffectDefer}
+	eff := model.Effect{Kind: model.EffectDefer}
 	e.wantErr("staged", e.h.Broker.CheckEffect(e.ctx, u, &eff), broker.ErrDeferDialog)
-	if r := w.settle(commit(u, eff)); r.Consequence != broker.Refused {
+	if r := w.settle(commit(u, eff)); r.Consequence != model.Refused {
 		e.t.Fatalf("a commit that defers it led to %d", r.Consequence)
 	}
 	e.equal("back, and counted", e.stored(workQueue, "m1").DeliveryCount, 1)
@@ -227,9 +228,9 @@ func noDeadDeferred(e *env) {
 	d := e.token.take(path, 1, "m")[0]
 	_, err := e.h.Broker.Settle(e.ctx, path, d.Token, setAside)
 	e.wantErr("defer", err, broker.ErrDeferDead)
-	_, err = e.h.Broker.Receive(e.ctx, path, broker.ReceiveOptions{Numbers: seqs})
+	_, err = e.h.Broker.Receive(e.ctx, path, model.ReceiveOptions{Numbers: seqs})
 	e.wantErr("by number", err, broker.ErrDeferDead)
-	e.token.settle(path, d.Token, commit(d.Unit), broker.Committed)
+	e.token.settle(path, d.Token, commit(d.Unit), model.Committed)
 	e.audit()
 }
 
@@ -237,13 +238,13 @@ func deferLostReplies(e *env) {
 	seqs := e.send(plainQueue, "m0", "m1")
 	d := e.token.take(plainQueue, 1, "m0")[0]
 	e.h.LoseReply(0, 1)
-	e.token.settle(plainQueue, d.Token, setAside, broker.Deferred)
+	e.token.settle(plainQueue, d.Token, setAside, model.Deferred)
 	e.token.putAside(plainQueue, "m1")
 	e.h.LoseReply(0, 1)
 	got := e.token.recall(plainQueue, "m0 m1", seqs...)
 	e.equal("held once", e.queue(plainQueue).Counts, broker.Counts{Locked: 2, Total: 2})
 	for _, d := range got {
-		e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+		e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 	}
 	e.audit()
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // deliveryCountRules test the delivery count and its limit.
@@ -63,7 +64,7 @@ func upToTheLimit(e *env) {
 		d := e.dead(plainQueue)
 		e.equal(fmt.Sprintf("dead letters after %v", ways), len(d), 1)
 		e.equal("it says", []any{d[0].DeliveryCount, d[0].Dead.Reason, contains(d[0].Dead.Description, "after 3 delivery attempts")},
-			[]any{limit, broker.ReasonMaxDeliveryCount, true})
+			[]any{limit, model.ReasonMaxDeliveryCount, true})
 		if _, err := e.h.Broker.Purge(e.ctx, broker.FormatDeadLetterPath(plainQueue)); err != nil {
 			e.t.Fatal(err)
 		}
@@ -78,7 +79,7 @@ func lastCompletes(e *env) {
 	e.lose(2, true)
 	d := e.token.take(plainQueue, 1, "m")[0]
 	e.equal("delivery", d.Unit.Messages[0].Delivery(), 3)
-	e.token.settle(plainQueue, d.Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, d.Token, commit(nil), model.Committed)
 	e.equal("left", []int{len(e.dead(plainQueue)), len(e.snapshot(plainQueue).Messages), e.snapshot(plainQueue).Attempts}, "[0 0 0]")
 	e.audit()
 }
@@ -108,7 +109,7 @@ func abandonTwice(e *env) {
 		e.t.Fatal(err)
 	}
 	e.advance(tokenLock * 3 / 4) // it would have ended without the renewal
-	e.token.settle(plainQueue, d.Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, d.Token, failure(nil), model.RolledBack)
 	e.token.lost("abandoned", plainQueue, d.Token)
 	e.counted(1)
 }
@@ -121,10 +122,10 @@ func countsNothing(e *env) {
 		e.t.Fatal(err)
 	}
 	e.counted(1) // counted peeks, which must not count as a delivery either
-	e.token.settle(plainQueue, d.Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, d.Token, release(nil), model.Released)
 	e.counted(1)
 	d = e.token.take(plainQueue, 1, "m")[0]
-	e.token.settle(plainQueue, d.Token, broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "R"}, broker.DeadLettered)
+	e.token.settle(plainQueue, d.Token, model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "R"}, model.DeadLettered)
 	e.equal("dead-lettered after one failure", e.dead(plainQueue)[0].DeliveryCount, 1)
 }
 
@@ -150,7 +151,7 @@ func abandonDead(e *env) {
 	for range 3 {
 		d := e.token.take(path, 1, "m")[0]
 		e.equal("delivery", d.Unit.Messages[0].Delivery(), 2)
-		e.token.settle(path, d.Token, failure(nil), broker.RolledBack)
+		e.token.settle(path, d.Token, failure(nil), model.RolledBack)
 		e.equal("failed deliveries", e.dead(plainQueue)[0].DeliveryCount, 1)
 	}
 	e.audit()

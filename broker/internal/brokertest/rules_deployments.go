@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // deploymentRules are about the versions of plugins.
@@ -22,8 +23,8 @@ var deploymentRules = []test{
 		e.wantErr("a module that was never stored", err, broker.ErrUnknownModule)
 	}},
 	{"a version without its module is refused (DP-2)", func(e *env) {
-		was := broker.Deployment{Plugin: "shop"}
-		_, err := e.h.Broker.ChangeDeployment(e.ctx, was, was.Deploy(broker.DeployedVersion{Digest: "00"}))
+		was := model.Deployment{Plugin: "shop"}
+		_, err := e.h.Broker.ChangeDeployment(e.ctx, was, was.Deploy(model.DeployedVersion{Digest: "00"}))
 		e.wantErr("deploy", err, broker.ErrUnknownModule)
 		d, err := e.h.Peer.Deployment(e.ctx, "shop")
 		e.equal("what is left of it", []any{d.Revision, d.Digest, err}, []any{0, "", nil})
@@ -41,7 +42,7 @@ var deploymentRules = []test{
 		shared := e.store([]byte("shared"))
 		e.deploy("one", shared)
 		e.deploy("two", shared)
-		for i := range broker.KeptVersions {
+		for i := range model.KeptVersions {
 			e.deploy("one", e.store(fmt.Append(nil, i)))
 		}
 		_, err := e.h.Broker.Module(e.ctx, shared)
@@ -74,11 +75,11 @@ func (e *env) store(code []byte) string {
 }
 
 // deploy has a version of a plugin run.
-func (e *env) deploy(plugin, digest string) broker.Deployment {
+func (e *env) deploy(plugin, digest string) model.Deployment {
 	e.t.Helper()
 	was, err := e.h.Broker.Deployment(e.ctx, plugin)
 	if err == nil {
-		was, err = e.h.Broker.ChangeDeployment(e.ctx, was, was.Deploy(broker.DeployedVersion{Digest: digest}))
+		was, err = e.h.Broker.ChangeDeployment(e.ctx, was, was.Deploy(model.DeployedVersion{Digest: digest}))
 	}
 	if err != nil {
 		e.t.Fatal(err)
@@ -93,7 +94,7 @@ func deployedAtOnce(e *env) {
 		e.t.Fatal(err)
 	}
 	e.deploy("shop", a)
-	_, err = e.h.Peer.ChangeDeployment(e.ctx, was, was.Deploy(broker.DeployedVersion{Digest: b}))
+	_, err = e.h.Peer.ChangeDeployment(e.ctx, was, was.Deploy(model.DeployedVersion{Digest: b}))
 	e.wantErr("the slower one", err, broker.ErrDeployedMeanwhile)
 	all, err := e.h.Peer.Deployments(e.ctx)
 	if err != nil || len(all) != 1 {
@@ -107,10 +108,10 @@ func deployedAtOnce(e *env) {
 
 func keptVersions(e *env) {
 	var all []string
-	for i := range broker.KeptVersions + 2 {
+	for i := range model.KeptVersions + 2 {
 		all = append(all, e.store(fmt.Append(nil, i)))
 	}
-	for _, digest := range all[:broker.KeptVersions] {
+	for _, digest := range all[:model.KeptVersions] {
 		e.deploy("shop", digest)
 	}
 	was, err := e.h.Broker.Deployment(e.ctx, "shop")
@@ -118,11 +119,11 @@ func keptVersions(e *env) {
 		e.t.Fatal(err)
 	}
 	to, err := was.RollBack(all[0])
-	for _, digest := range all[broker.KeptVersions:] {
+	for _, digest := range all[model.KeptVersions:] {
 		if err == nil {
 			was, err = e.h.Broker.ChangeDeployment(e.ctx, was, to)
 		}
-		to = was.Try(broker.DeployedVersion{Digest: digest}, 0.1)
+		to = was.Try(model.DeployedVersion{Digest: digest}, 0.1)
 	}
 	if err == nil {
 		_, err = e.h.Broker.ChangeDeployment(e.ctx, was, to)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // leakSlack is the extra memory that the same keys may take: a stream that was long does not shrink to the byte.
@@ -63,15 +64,15 @@ func neverEnded(e *env) {
 // endAll ends conversations of workQueue.
 func endAll(e *env, handles []string) {
 	e.t.Helper()
-	ends := make([]broker.Effect, len(handles))
+	ends := make([]model.Effect, len(handles))
 	for i, h := range handles {
-		ends[i] = broker.Effect{Kind: broker.EffectEnd, Conversation: h}
+		ends[i] = model.Effect{Kind: model.EffectEnd, Conversation: h}
 	}
 	do(e, workQueue, ends)
 }
 
 // do commits effects in as many units of plain messages as it takes.
-func do(e *env, queue string, effects []broker.Effect) {
+func do(e *env, queue string, effects []model.Effect) {
 	e.t.Helper()
 	w := e.open(queue, 1)
 	defer w.close()
@@ -85,18 +86,18 @@ func do(e *env, queue string, effects []broker.Effect) {
 // targets' handles.
 func leak(e *env, n int) []string {
 	e.t.Helper()
-	begins := make([]broker.Effect, 0, 2*n)
+	begins := make([]model.Effect, 0, 2*n)
 	for range n {
 		h, err := e.h.Broker.NewHandle(homeQueue)
 		if err != nil {
 			e.t.Fatal(err)
 		}
-		begins = append(begins, broker.Effect{Kind: broker.EffectBegin, Conversation: h, From: homeSvc, To: workSvc},
-			broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("m")})
+		begins = append(begins, model.Effect{Kind: model.EffectBegin, Conversation: h, From: homeSvc, To: workSvc},
+			model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("m")})
 	}
 	do(e, homeQueue, begins)
-	handles := commitAll(e, workQueue, "m", broker.Effect{Kind: broker.EffectSend, Message: message("r")})
-	commitAll(e, homeQueue, "r", broker.Effect{Kind: broker.EffectEnd})
+	handles := commitAll(e, workQueue, "m", model.Effect{Kind: model.EffectSend, Message: message("r")})
+	commitAll(e, homeQueue, "r", model.Effect{Kind: model.EffectEnd})
 	commitAll(e, workQueue, "EndDialog")
 	e.equal("targets", len(handles), n)
 	return handles
@@ -104,13 +105,13 @@ func leak(e *env, n int) []string {
 
 // commitAll commits all units of queue, each of one message of that name, with effects on its conversation, and returns the
 // conversations.
-func commitAll(e *env, queue, want string, effects ...broker.Effect) []string {
+func commitAll(e *env, queue, want string, effects ...model.Effect) []string {
 	e.t.Helper()
 	w := e.open(queue, 64)
 	defer w.close()
 	var handles []string
 	for rep := w.receive(); len(rep.Units) > 0; {
-		var settle []broker.Settlement
+		var settle []model.Settlement
 		for _, u := range rep.Units {
 			e.equal("received", unitNames(u), "["+want+"]")
 			own := slices.Clone(effects)

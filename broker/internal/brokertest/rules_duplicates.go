@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // onceQueue detects duplicates.
@@ -13,7 +14,7 @@ const onceQueue = "once"
 // duplicateRules are about messages with an id that their queue has had before (DD).
 var duplicateRules = []test{
 	{"only the message id is compared (DD-1)", func(e *env) {
-		e.detect(broker.ShortestDuplicateWindow)
+		e.detect(model.ShortestDuplicateWindow)
 		e.equal("first", e.told(message("a")), "[1]")
 		other := broker.Outgoing{MessageID: "a", Body: []byte("something else"), Type: "t", SessionID: "s", Properties: map[string]string{"k": "v"}}
 		e.equal("another message of that id", e.told(other), "[duplicate]")
@@ -23,7 +24,7 @@ var duplicateRules = []test{
 		e.audit()
 	}},
 	{"a duplicate is accepted and dropped, and takes no number (DD-2)", func(e *env) {
-		e.detect(broker.ShortestDuplicateWindow)
+		e.detect(model.ShortestDuplicateWindow)
 		e.equal("a batch", e.told(message("a"), message("b"), message("a"), message("c")), "[1 2 duplicate 3]")
 		e.equal("duplicates first", e.told(message("b"), message("c"), message("d"), message("a"), message("e")), "[duplicate duplicate 4 duplicate 5]")
 		e.equal("nothing else", e.told(message("a")), "[duplicate]")
@@ -31,19 +32,19 @@ var duplicateRules = []test{
 		e.equal("the next", e.told(message("f")), "[6]")
 	}},
 	{"a repeat of a call whose reply was lost answers the same receipts (DD-2)", func(e *env) {
-		e.detect(broker.ShortestDuplicateWindow)
+		e.detect(model.ShortestDuplicateWindow)
 		e.told(message("a"))
 		e.h.LoseReply(0, 1)
 		e.equal("told", e.told(message("b"), message("a"), message("c")), "[2 duplicate 3]")
 		e.equal("stored", e.drainAll(onceQueue), "[a b c]")
 	}},
 	{"an id is known for the window from the first acceptance on, whatever became of its message (DD-3)", func(e *env) {
-		e.detect(broker.ShortestDuplicateWindow)
+		e.detect(model.ShortestDuplicateWindow)
 		e.told(message("a"), message("b"))
 		e.equal("consumed", e.drainAll(onceQueue), "[a b]")
-		e.advance(broker.ShortestDuplicateWindow / 2)
+		e.advance(model.ShortestDuplicateWindow / 2)
 		e.equal("half of it", e.told(message("a")), "[duplicate]")
-		e.advance(broker.ShortestDuplicateWindow/2 - time.Millisecond)
+		e.advance(model.ShortestDuplicateWindow/2 - time.Millisecond)
 		e.equal("nearly all", e.told(message("a")), "[duplicate]")
 		e.advance(time.Millisecond)
 		e.equal("a dropped duplicate does not make it longer", e.told(message("a")), "[3]")
@@ -93,10 +94,10 @@ var duplicateRules = []test{
 		e.detect(time.Hour)
 		e.equal("when it is on again", e.told(message("a")), "[3]")
 		e.equal("and once more", e.told(message("a")), "[duplicate]")
-		e.detect(broker.ShortestDuplicateWindow)
-		e.advance(broker.ShortestDuplicateWindow)
+		e.detect(model.ShortestDuplicateWindow)
+		e.advance(model.ShortestDuplicateWindow)
 		e.equal("a shorter window counts for what is known", e.told(message("a")), "[4]")
-		for _, window := range []time.Duration{broker.ShortestDuplicateWindow - 1, broker.LongestDuplicateWindow + 1} {
+		for _, window := range []time.Duration{model.ShortestDuplicateWindow - 1, model.LongestDuplicateWindow + 1} {
 			q := broker.DefaultQueue("new", false)
 			q.DetectDuplicates, q.DuplicateWindow = true, window
 			_, err := e.h.Broker.Apply(e.ctx, broker.Definitions{Queues: []broker.QueueSettings{q}}, false)

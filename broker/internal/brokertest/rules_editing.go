@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // editingRules are about messages that an operator replaces by others.
@@ -23,7 +24,7 @@ var editingRules = []test{
 	}},
 }
 
-func (e *env) edit(path string, seq int64, m broker.Outgoing) broker.Receipt {
+func (e *env) edit(path string, seq int64, m broker.Outgoing) model.Receipt {
 	e.t.Helper()
 	r, err := e.h.Broker.EditMessage(e.ctx, path, seq, m)
 	if err != nil {
@@ -49,7 +50,7 @@ func editWaiting(e *env) {
 		[]any{r.SequenceNumber, r.MessageID, "mended", "v", 1, time.Hour})
 	d := e.dead(plainQueue)
 	e.equal("the old one", []any{len(d), d[0].MessageID, d[0].SequenceNumber, d[0].Dead.Reason, d[0].Dead.Description},
-		[]any{1, "m", 1, broker.ReasonEdited, "message 2 stands for it"})
+		[]any{1, "m", 1, model.ReasonEdited, "message 2 stands for it"})
 	e.equal("events", len(e.events(plainQueue, "message_edited")), 1)
 	e.audit()
 	_, err = e.h.Broker.EditMessage(e.ctx, plainQueue, 99, broker.Outgoing{})
@@ -68,7 +69,7 @@ func editDead(e *env) {
 	e.wantErr("as it was", err, broker.ErrResubmitted)
 	e.equal("it names the edit", r.SequenceNumber, 3)
 	job := e.plan(plainQueue)
-	back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+	back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 	e.equal("with all others", []any{back, len(refused), err}, []any{seqs[1:], 0, nil})
 	e.equal("ready", e.queue(plainQueue).Counts.Ready, 2)
 	e.audit()

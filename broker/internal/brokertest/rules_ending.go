@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // endingRules are about END CONVERSATION (EC).
@@ -23,7 +24,7 @@ var endingRules = []test{
 		e.dialog.say(c, "m1") // behind m0, which still waits for transmission
 		e.dialog.end(c, 127)
 		for _, m := range e.snapshot(homeQueue).Messages {
-			if m.Place != broker.PlaceTransit { // dropped messages stay there until the transmitter reaches them
+			if m.Place != model.PlaceTransit { // dropped messages stay there until the transmitter reaches them
 				e.t.Fatalf("an Error came back at once: %+v", m)
 			}
 		}
@@ -36,12 +37,12 @@ var endingRules = []test{
 		e.dialog.end(c, 0)
 		_, err := e.h.Broker.SendOn(e.ctx, h, message("x"))
 		e.wantErr("send in CD", err, broker.ErrUnknownConversation)
-		_, err = e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
+		_, err = e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
 		e.wantErr("receive in CD", err, broker.ErrUnknownConversation)
 		e.wantErr("move in CD", e.h.Broker.Move(e.ctx, h, "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55", 0), broker.ErrMoveState)
 		_, err = e.h.Broker.SendOn(e.ctx, c, message("x"))
 		e.wantErr("send on a handle that is gone", err, broker.ErrUnknownConversation)
-		e.wantErr("END of a handle that is gone", e.h.Broker.End(e.ctx, c, broker.Ending{}, 0), broker.ErrUnknownConversation)
+		e.wantErr("END of a handle that is gone", e.h.Broker.End(e.ctx, c, model.Ending{}, 0), broker.ErrUnknownConversation)
 	}},
 	{"an operator ends a poisoned conversation while its queue is off (EC-5)", endByOperator},
 	{"END comes after what was sent before it (SM-7)", func(e *env) {
@@ -63,7 +64,7 @@ var endingRules = []test{
 		c := e.dialog.begin()
 		e.dialog.say(c, "m0")
 		h := e.dialog.target("m0")
-		if err := e.h.Broker.End(e.ctx, h, broker.Ending{Cleanup: true}, 0); err != nil {
+		if err := e.h.Broker.End(e.ctx, h, model.Ending{Cleanup: true}, 0); err != nil {
 			e.t.Fatal(err)
 		}
 		e.equal("far side", e.dialog.endpoint(c).State, broker.StateConversing)
@@ -75,7 +76,7 @@ var endingRules = []test{
 		c := e.dialog.begin()
 		e.dialog.say(c, "m0")
 		e.dialog.end(c, 0)
-		err := e.h.Broker.End(e.ctx, c, broker.Ending{}, 0)
+		err := e.h.Broker.End(e.ctx, c, model.Ending{}, 0)
 		e.wantErr("END twice", err, broker.ErrConversationState)
 		_, err = e.h.Broker.SendOn(e.ctx, c, message("late"))
 		e.wantErr("send after END", err, broker.ErrUnknownConversation)
@@ -122,7 +123,7 @@ func endHeld(e *env) {
 	e.dialog.say(c, "m0")
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
-	err := e.h.Broker.End(e.ctx, u.Messages[0].Conversation, broker.Ending{}, 0)
+	err := e.h.Broker.End(e.ctx, u.Messages[0].Conversation, model.Ending{}, 0)
 	e.wantErr("END of a held conversation", err, broker.ErrGroupLocked)
 	w.commit(u)
 	e.dialog.end(u.Messages[0].Conversation, 0)
@@ -146,12 +147,12 @@ func endTable(e *env) {
 	}
 }
 
-var forms = []form{{"plain", broker.Ending{}}, {"WITH ERROR", broker.Ending{Code: 12, Text: "no"}}, {"WITH CLEANUP", broker.Ending{Cleanup: true}}}
+var forms = []form{{"plain", model.Ending{}}, {"WITH ERROR", model.Ending{Code: 12, Text: "no"}}, {"WITH CLEANUP", model.Ending{Cleanup: true}}}
 
 // form is a way to end a conversation.
 type form struct {
 	name string
-	e    broker.Ending
+	e    model.Ending
 }
 
 // endOnce brings a fresh dialog into st and ends that side.
@@ -301,7 +302,7 @@ func endByOperator(e *env) {
 	for range 4 {
 		w.fail(w.one("bad"))
 	}
-	w.want(broker.QueueTurned, failure(w.one("bad")))
+	w.want(model.QueueTurned, failure(w.one("bad")))
 	w.close()
 	e.dialog.end(e.dialog.target("bad"), 127) // works while the queue is off
 	e.status(workQueue, broker.QueueActive)
@@ -344,18 +345,18 @@ func badCodes(e *env) {
 	c := e.dialog.begin()
 	e.dialog.say(c, "m0")
 	for _, bad := range []struct {
-		e    broker.Ending
+		e    model.Ending
 		want error
 	}{
-		{broker.Ending{Code: -1, Text: "x"}, broker.ErrErrorCode},
-		{broker.Ending{Code: 1}, broker.ErrErrorText},
-		{broker.Ending{Code: 1, Text: strings.Repeat("é", 3001)}, broker.ErrErrorTextLong},
-		{broker.Ending{Text: "text without a code"}, broker.ErrErrorCode},
+		{model.Ending{Code: -1, Text: "x"}, broker.ErrErrorCode},
+		{model.Ending{Code: 1}, broker.ErrErrorText},
+		{model.Ending{Code: 1, Text: strings.Repeat("é", 3001)}, broker.ErrErrorTextLong},
+		{model.Ending{Text: "text without a code"}, broker.ErrErrorCode},
 	} {
 		e.wantErr("bad ending", e.h.Broker.End(e.ctx, c, bad.e, 0), bad.want)
 	}
 	e.equal("state", e.dialog.endpoint(c).State, broker.StateConversing)
-	if err := e.h.Broker.End(e.ctx, c, broker.Ending{Code: 1, Text: strings.Repeat("é", 3000)}, 0); err != nil {
+	if err := e.h.Broker.End(e.ctx, c, model.Ending{Code: 1, Text: strings.Repeat("é", 3000)}, 0); err != nil {
 		e.t.Fatalf("3,000 characters: %v", err)
 	}
 }
@@ -366,9 +367,9 @@ func endRolledBack(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
 	h := u.Messages[0].Conversation
-	r := w.settle(commit(u, broker.Effect{Kind: broker.EffectEnd, Conversation: h},
-		broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("after END")}))
-	e.equal("consequence", r.Consequence, broker.Refused)
+	r := w.settle(commit(u, model.Effect{Kind: model.EffectEnd, Conversation: h},
+		model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("after END")}))
+	e.equal("consequence", r.Consequence, model.Refused)
 	e.equal("state", e.dialog.endpoint(h).State, broker.StateConversing)
 	e.equal("still there", w.drain(), "[m0 m1]")
 	e.equal("far queue", e.drainAll(homeQueue), "[]")
@@ -379,13 +380,13 @@ func sharedEnd(e *env) {
 	e.dialog.say(c, "m0", "m1")
 	far := e.dialog.target("m0")
 	got := e.token.take(workQueue, 2, "m0", "m1")
-	end := broker.Effect{Kind: broker.EffectEnd, Conversation: far}
+	end := model.Effect{Kind: model.EffectEnd, Conversation: far}
 	r, err := e.h.Broker.Settle(e.ctx, workQueue, got[1].Token, commit(got[1].Unit, end))
-	e.equal("while another is open", []any{r.Consequence, errors.Is(err, broker.ErrGroupLocked)}, []any{broker.Refused, true})
-	e.token.settle(workQueue, got[0].Token, commit(nil), broker.Committed)
+	e.equal("while another is open", []any{r.Consequence, errors.Is(err, broker.ErrGroupLocked)}, []any{model.Refused, true})
+	e.token.settle(workQueue, got[0].Token, commit(nil), model.Committed)
 	again := e.token.take(workQueue, 2, "m1")
 	e.equal("uncounted", again[0].Unit.Messages[0].PoisonCount, 0)
-	e.token.settle(workQueue, again[0].Token, commit(again[0].Unit, end), broker.Committed)
+	e.token.settle(workQueue, again[0].Token, commit(again[0].Unit, end), model.Committed)
 	e.equal("state", e.dialog.endpoint(far).State, broker.StateDisconnectedOutbound)
 	e.audit()
 }

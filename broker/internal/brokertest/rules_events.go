@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // eventRules are about events, and those that are sent as messages.
@@ -68,7 +69,7 @@ func notified(e *env) {
 	for range 4 {
 		w.fail(w.one("bad"))
 	}
-	w.want(broker.QueueTurned, failure(w.one("bad")))
+	w.want(model.QueueTurned, failure(w.one("bad")))
 	v := e.open("watch", 1)
 	u := v.receive().Units[0]
 	var ev struct {
@@ -89,7 +90,7 @@ func notified(e *env) {
 	for range 4 {
 		w.fail(w.one("bad"))
 	}
-	w.want(broker.QueueTurned, failure(w.one("bad")))
+	w.want(model.QueueTurned, failure(w.one("bad")))
 	e.equal("again, one each time it goes off", len(e.drainAll("watch")), 1)
 }
 

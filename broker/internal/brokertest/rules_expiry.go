@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // expiryRules are about times to live. Nobody receives unless a test says so.
@@ -23,7 +24,7 @@ var expiryRules = []test{
 			e.equal("left", e.drainAll(plainQueue), "[m]")
 		}
 		d := e.dead(plainQueue)
-		e.equal("why (TL-6)", []any{len(d), d[0].Dead.Reason, d[0].Dead.Description}, []any{1, broker.ReasonTTLExpired, "the message expired and was dead-lettered"})
+		e.equal("why (TL-6)", []any{len(d), d[0].Dead.Reason, d[0].Dead.Description}, []any{1, model.ReasonTTLExpired, "the message expired and was dead-lettered"})
 		e.audit()
 	}},
 	{"the shorter of the message's and the queue's time counts (TL-1)", func(e *env) {
@@ -36,7 +37,7 @@ var expiryRules = []test{
 		for _, u := range w.receive().Units {
 			m := &u.Messages[0]
 			e.equal("received "+m.MessageID, m.ExpiresAt.Sub(m.EnqueuedAt) <= time.Minute, true)
-			w.want(broker.Released, release(u))
+			w.want(model.Released, release(u))
 		}
 		w.close()
 		e.advance(time.Minute - time.Millisecond)
@@ -75,7 +76,7 @@ var expiryRules = []test{
 		u := w.one("m")
 		e.keepFor(5 * time.Second)
 		e.equal("held", ids(e.snapshot(plainQueue)), "[m]")
-		w.want(broker.Committed, commit(u))
+		w.want(model.Committed, commit(u))
 		e.equal("gone", []any{len(ids(e.snapshot(plainQueue))), len(e.dead(plainQueue))}, "[0 0]")
 		e.audit()
 	}},
@@ -105,8 +106,8 @@ var expiryRules = []test{
 		e.alter(plainQueue, func(q *broker.QueueSettings) { q.DeadLetterTTL = true })
 		e.living(plainQueue, time.Minute, "m")
 		w := e.open(plainQueue, 1)
-		w.want(broker.RolledBack, failure(w.one("m")))
-		w.want(broker.RolledBack, failure(w.one("m")))
+		w.want(model.RolledBack, failure(w.one("m")))
+		w.want(model.RolledBack, failure(w.one("m")))
 		w.close()
 		e.advance(time.Minute)
 		d := e.dead(plainQueue)[0]
@@ -188,10 +189,10 @@ func lives(e *env, queue string) []string {
 }
 
 // ids returns the ids of the snapshot's messages, except dead letters.
-func ids(s broker.Snapshot) []string {
+func ids(s model.Snapshot) []string {
 	var out []string
 	for i := range s.Messages {
-		if s.Messages[i].Place != broker.PlaceDead {
+		if s.Messages[i].Place != model.PlaceDead {
 			out = append(out, s.Messages[i].MessageID)
 		}
 	}
@@ -229,11 +230,11 @@ func changedDefault(e *env) {
 
 func backTooLate(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.MaxDelivery, q.DeadLetterTTL = 1, true })
-	for i, back := range []func(*worker, *broker.Unit){
-		func(w *worker, u *broker.Unit) { w.settle(failure(u)) },
-		func(w *worker, u *broker.Unit) { w.want(broker.Released, release(u)) },
-		func(w *worker, _ *broker.Unit) { w.close() },
-		func(*worker, *broker.Unit) { e.expire() },
+	for i, back := range []func(*worker, *model.Unit){
+		func(w *worker, u *model.Unit) { w.settle(failure(u)) },
+		func(w *worker, u *model.Unit) { w.want(model.Released, release(u)) },
+		func(w *worker, _ *model.Unit) { w.close() },
+		func(*worker, *model.Unit) { e.expire() },
 	} {
 		id := fmt.Sprint("m", i)
 		e.living(plainQueue, time.Second, id)
@@ -245,12 +246,12 @@ func backTooLate(e *env) {
 		e.equal("dead", len(e.dead(plainQueue)), i+1)
 	}
 	for _, d := range e.dead(plainQueue) {
-		e.equal("reason", d.Dead.Reason, broker.ReasonTTLExpired)
+		e.equal("reason", d.Dead.Reason, model.ReasonTTLExpired)
 	}
 	e.living(plainQueue, 10*time.Second, "token")
 	got := e.token.take(plainQueue, 1, "token")
 	e.advance(11 * time.Second)
-	e.token.settle(plainQueue, got[0].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, got[0].Token, release(nil), model.Released)
 	e.equal("ready", e.peek(plainQueue), "[]")
 	e.audit()
 }
@@ -295,7 +296,7 @@ func expiredOfSessions(e *env) {
 	us := w.receive().Units
 	e.equal("received", names(us), "[a0 b0]")
 	w.receive()
-	w.want(broker.RolledBack, failure(us[1])) // b is in backoff
+	w.want(model.RolledBack, failure(us[1])) // b is in backoff
 	e.advance(2 * time.Second)
 	e.equal("behind", slices.Sorted(slices.Values(ids(e.snapshot(workQueue)))), "[a0 a2 b0 b2]")
 	e.audit()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // sessionExpiryRules are about sessions that expire whole.
@@ -58,7 +59,7 @@ func heldOfExpiredSession(e *env) {
 	e.equal("left", slices.Sorted(slices.Values(ids(e.snapshot(workQueue)))), "[a0 b0 c0 later]")
 	e.audit()
 	w.commit(us[0])
-	w.want(broker.DeadLettered, failure(us[1]))
+	w.want(model.DeadLettered, failure(us[1]))
 	w.close()
 	e.equal("handed out, and dead", []any{e.drainAll(workQueue), reasons(e, workQueue)}, "[[later] []]")
 	e.advance(2 * time.Second)
@@ -71,7 +72,7 @@ func restingSessionExpires(e *env) {
 	})
 	e.sendSession(workQueue, "a", "rests")
 	w := e.open(workQueue, 1)
-	w.want(broker.RolledBack, failure(w.receive().Units[0]))
+	w.want(model.RolledBack, failure(w.receive().Units[0]))
 	w.close()
 	e.sendBrief("a", "brief")
 	e.advance(time.Second)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const tenantKey = "tenant"
@@ -35,7 +36,7 @@ var fairnessRules = []test{
 		}
 		var got []string
 		for range 5 {
-			got = append(got, e.receive(plainQueue, broker.ReceiveOptions{NextSession: true})...)
+			got = append(got, e.receive(plainQueue, model.ReceiveOptions{NextSession: true})...)
 		}
 		e.equal("order", got, "[a0 b0 a1 a2]")
 	}},
@@ -74,10 +75,10 @@ var fairnessRules = []test{
 		e.fair(plainQueue, broker.Fairness{Rate: perSecond(1), Burst: 2})
 		e.sendAll(plainQueue, inSession("s", ofTenant("a", "s0")), inSession("s", ofTenant("a", "s1")), inSession("s", ofTenant("a", "s2")),
 			inSession("t", ofTenant("a", "t0")))
-		e.equal("burst", e.receive(plainQueue, broker.ReceiveOptions{Session: "s", Top: 3}), "[s0 s1]")
-		e.equal("without a token", e.receive(plainQueue, broker.ReceiveOptions{Session: "t"}), "[]")
+		e.equal("burst", e.receive(plainQueue, model.ReceiveOptions{Session: "s", Top: 3}), "[s0 s1]")
+		e.equal("without a token", e.receive(plainQueue, model.ReceiveOptions{Session: "t"}), "[]")
 		e.h.Advance(time.Second)
-		e.equal("with one", e.receive(plainQueue, broker.ReceiveOptions{Session: "t"}), "[t0]")
+		e.equal("with one", e.receive(plainQueue, model.ReceiveOptions{Session: "t"}), "[t0]")
 	}},
 	{"raised limits apply to keys that are held back (FC-4)", raisedKeyLimits},
 	{"an idle key leaves nothing in the store (FC-5)", idleKeysLeaveNothing},
@@ -137,7 +138,7 @@ func (e *env) sendAs(queue, tenant string, ids ...string) {
 }
 
 // receive takes messages under lock tokens and returns their names.
-func (e *env) receive(queue string, opt broker.ReceiveOptions) []string {
+func (e *env) receive(queue string, opt model.ReceiveOptions) []string {
 	e.t.Helper()
 	got, err := e.h.Broker.Receive(e.ctx, queue, opt)
 	if err != nil {
@@ -148,7 +149,7 @@ func (e *env) receive(queue string, opt broker.ReceiveOptions) []string {
 
 func keyIsTheProperty(e *env) {
 	e.fair(plainQueue, broker.Fairness{Key: "a.b-c"})
-	long := strings.Repeat("&", broker.MaxFairKeySize-18) // the cut before the hash would split a two-byte character appended to this
+	long := strings.Repeat("&", model.MaxFairKeySize-18) // the cut before the hash would split a two-byte character appended to this
 	tail := "é" + strings.Repeat("x", 20)
 	for _, properties := range []map[string]string{
 		{"a.b-c": "7"}, {"a.b-c": "7", "0": "x", "z": "y"}, {"aXb-c": "7"}, {"a.b-cd": "7", "x": "a.b-c=7"}, {"a.b-c": long + tail + "1"}, {"a.b-c": long + tail + "2"},
@@ -160,7 +161,7 @@ func keyIsTheProperty(e *env) {
 	e.equal("how many keys", len(keys), 4)
 	e.equal("keys", keys[:2], []broker.KeyBacklog{{Key: "7", Waiting: 3}, {Key: "", Waiting: 2}})
 	for _, k := range keys[2:] {
-		e.equal("a long key", []any{strings.HasPrefix(k.Key, long+"~"), len(k.Key) <= broker.MaxFairKeySize, k.Waiting}, "[true true 1]")
+		e.equal("a long key", []any{strings.HasPrefix(k.Key, long+"~"), len(k.Key) <= model.MaxFairKeySize, k.Waiting}, "[true true 1]")
 	}
 }
 
@@ -189,7 +190,7 @@ func fairArrivals(e *env) {
 	e.sendAs(sinkQueue, "resubmitted", "resubmitted")
 	w := e.open(sinkQueue, 1)
 	u := w.one("resubmitted")
-	w.want(broker.DeadLettered, deadLetter(u))
+	w.want(model.DeadLettered, deadLetter(u))
 	e.sendAs(sinkQueue, "loud", numbered("l", 20)...)
 
 	_, err := e.h.Broker.Resubmit(e.ctx, sinkQueue, u.Messages[0].SequenceNumber)
@@ -200,7 +201,7 @@ func fairArrivals(e *env) {
 	e.advance(time.Second)
 	e.send(plainQueue, "cause")
 	handler := e.open(plainQueue, 1)
-	handler.commit(handler.one("cause"), broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: ofTenant("sent", "sent")})
+	handler.commit(handler.one("cause"), model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: ofTenant("sent", "sent")})
 	e.transmitAll(plainQueue)
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.ForwardTo = sinkQueue })
 	e.sendAs(plainQueue, "forwarded", "forwarded")
@@ -266,7 +267,7 @@ func changedFairness(e *env) {
 	send("a1", "eu")
 	w := e.open(plainQueue, 2)
 	for _, u := range w.receive().Units {
-		w.want(broker.Released, release(u))
+		w.want(model.Released, release(u))
 	}
 	send("a2", "us")
 	send("a3", "us")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // foreignEntryRules test entries that other programs write: every kind, in every stream, between Parley's messages.
@@ -84,7 +85,7 @@ func wantForeignDead(e *env, queue string, kinds []foreignEntry) {
 	found, numbers := map[string]int{}, map[int64]bool{}
 	for _, d := range e.dead(queue) {
 		found[fmt.Sprintf("%q", d.Dead.Raw)]++
-		e.equal("reason", d.Dead.Reason, broker.ReasonMalformedEnvelope)
+		e.equal("reason", d.Dead.Reason, model.ReasonMalformedEnvelope)
 		if numbers[d.SequenceNumber] {
 			e.t.Errorf("two dead letters have the number %d", d.SequenceNumber)
 		}
@@ -173,7 +174,7 @@ func sweepAll(e *env, queue string) []string {
 func receiveAll(e *env, queue string) []string {
 	var order []string
 	for {
-		list, err := e.h.Broker.Receive(e.ctx, queue, broker.ReceiveOptions{Max: 3, Lock: time.Minute})
+		list, err := e.h.Broker.Receive(e.ctx, queue, model.ReceiveOptions{Max: 3, Lock: time.Minute})
 		if err != nil {
 			e.t.Fatalf("receive: %v", err)
 		}
@@ -182,7 +183,7 @@ func receiveAll(e *env, queue string) []string {
 		}
 		for _, d := range list {
 			order = append(order, unitNames(d.Unit)...)
-			if _, err := e.h.Broker.Settle(e.ctx, queue, d.Token, broker.Settlement{Verdict: broker.VerdictCommit}); err != nil {
+			if _, err := e.h.Broker.Settle(e.ctx, queue, d.Token, model.Settlement{Verdict: model.VerdictCommit}); err != nil {
 				e.t.Fatalf("settle: %v", err)
 			}
 		}
@@ -310,7 +311,7 @@ func foreignRebuilt(e *env) {
 	write(e, workQueue, "s:sys", "*", kinds[1].fields...)
 	write(e, workQueue, "s:5", "*", kinds[2].fields...)
 	e.h.LoseGroup(workQueue)
-	if rep, err := e.open(workQueue, 1).turn(broker.TurnRequest{Free: []int{0}, Empty: 1}); err != nil || len(rep.Units) > 0 {
+	if rep, err := e.open(workQueue, 1).turn(model.TurnRequest{Free: []int{0}, Empty: 1}); err != nil || len(rep.Units) > 0 {
 		e.t.Fatalf("the turn that finds the loss: %v, %v", names(rep.Units), err)
 	}
 	e.equal("handled", e.open(workQueue, 1).drain(), "[m0]")
@@ -330,7 +331,7 @@ func foreignResubmit(e *env) {
 	e.send(sinkQueue, "mine")
 	w := e.open(sinkQueue, 1)
 	u := w.one("mine")
-	w.want(broker.DeadLettered, broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonMalformedEnvelope})
+	w.want(model.DeadLettered, model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, Reason: model.ReasonMalformedEnvelope})
 	d = e.dead(sinkQueue)
 	if string(d[0].Body) != "mine" || d[0].Dead.Raw != nil {
 		e.t.Errorf("a handler's own dead letter: %+v", d[0])

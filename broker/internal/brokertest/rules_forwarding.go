@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // forwardingRules are about queues that forward all that comes to them (FW).
@@ -22,7 +23,7 @@ var forwardingRules = []test{
 		e.forwarded("a")
 		got := e.stored("b", "m2")
 		e.equal("what it keeps", []any{
-			got.Properties["z"], got.ExpiresAt.Sub(got.EnqueuedAt), got.DeliveryCount, got.Properties[broker.PropertyHops], got.Properties[broker.PropertyEnqueuedNumber],
+			got.Properties["z"], got.ExpiresAt.Sub(got.EnqueuedAt), got.DeliveryCount, got.Properties[model.PropertyHops], got.Properties[model.PropertyEnqueuedNumber],
 		}, "[last 1h0m0s 0 1 3]")
 		e.equal("session", only(e.drainAll("b"), "m0", "m1", "m2"), "[m0 m1 m2]")
 		c := e.queue("a").Counts
@@ -47,11 +48,11 @@ var forwardingRules = []test{
 	}},
 	{"nobody receives from a forwarding queue (FW-1)", func(e *env) {
 		e.chain("a", "b")
-		_, err := e.h.Broker.Receive(e.ctx, "a", broker.ReceiveOptions{Max: 1})
+		_, err := e.h.Broker.Receive(e.ctx, "a", model.ReceiveOptions{Max: 1})
 		e.wantErr("receive", err, broker.ErrForwards)
-		_, err = e.h.Broker.OpenReader(e.ctx, "a", broker.ReaderOptions{Slots: 1})
+		_, err = e.h.Broker.OpenReader(e.ctx, "a", model.ReaderOptions{Slots: 1})
 		e.wantErr("a host", err, broker.ErrForwards)
-		_, err = e.h.Broker.Receive(e.ctx, "a/$DeadLetterQueue", broker.ReceiveOptions{Max: 1})
+		_, err = e.h.Broker.Receive(e.ctx, "a/$DeadLetterQueue", model.ReceiveOptions{Max: 1})
 		e.wantErr("its dead letters", err, nil)
 	}},
 	{"a queue forwards to another one that is there, and serves no service (FW-1)", func(e *env) {
@@ -129,7 +130,7 @@ var forwardingRules = []test{
 		e.keep()
 		e.forwarded(plainQueue)
 		e.equal("first", e.drainAll(sinkQueue), "[p0 p1 s0 s1]")
-		w.settle(broker.Settlement{Unit: u, Verdict: broker.VerdictRelease})
+		w.settle(model.Settlement{Unit: u, Verdict: model.VerdictRelease})
 		w.close()
 		e.advance(time.Second)
 		e.forwarded(plainQueue)
@@ -173,7 +174,7 @@ func forwardedDead(e *env) {
 	e.sendSession(plainQueue, "s", "m0", "m1")
 	w := e.open(plainQueue, 1)
 	for _, id := range []string{"m0", "m1"} {
-		w.want(broker.DeadLettered, broker.Settlement{Unit: w.one(id), Verdict: broker.VerdictDeadLetter, Reason: "Bad", Description: "because"})
+		w.want(model.DeadLettered, model.Settlement{Unit: w.one(id), Verdict: model.VerdictDeadLetter, Reason: "Bad", Description: "because"})
 	}
 	e.keep()
 	e.equal("while nobody takes them", messageIDs(e.dead(plainQueue)), "[m0 m1]")
@@ -182,8 +183,8 @@ func forwardedDead(e *env) {
 	e.equal("then", []any{messageIDs(e.dead(plainQueue)), e.queue(sinkQueue).Counts.Ready}, "[[] 2]")
 	m := e.stored(sinkQueue, "m0")
 	e.equal("what it says", []any{
-		m.Properties[broker.PropertyDeadLetterSource], m.Properties[broker.PropertyDeadLetterReason], m.Properties[broker.PropertyDeadLetterDescription],
-		m.Properties[broker.PropertyEnqueuedNumber], m.SessionID,
+		m.Properties[model.PropertyDeadLetterSource], m.Properties[model.PropertyDeadLetterReason], m.Properties[model.PropertyDeadLetterDescription],
+		m.Properties[model.PropertyEnqueuedNumber], m.SessionID,
 	}, "[plain Bad because 1 s]")
 	e.equal("received", e.drainAll(sinkQueue), "[m0 m1]")
 	e.audit()
@@ -194,7 +195,7 @@ func forwardedDeadStay(e *env) {
 	e.alter(sinkQueue, func(q *broker.QueueSettings) { q.DefaultTTL = time.Minute })
 	e.send(plainQueue, "dead")
 	w := e.open(plainQueue, 1)
-	w.want(broker.DeadLettered, broker.Settlement{Unit: w.one("dead"), Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+	w.want(model.DeadLettered, model.Settlement{Unit: w.one("dead"), Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 	e.send(sinkQueue, "ordinary")
 	e.keepFor(10 * time.Second)
 	e.equal("it never expires", e.stored(sinkQueue, "dead").ExpiresAt.IsZero(), true)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // refusedForwardRules test forwarding to a queue or topic that may reject the message.
@@ -117,10 +118,10 @@ func backToSessions(e *env) {
 	_, err := e.h.Broker.Resubmit(e.ctx, strict.Name, 1)
 	e.wantErr("resubmit", err, broker.ErrResubmitNoSession)
 	job := e.plan(strict.Name)
-	back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+	back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 	e.equal("with all others", []any{back, refused, err}, "[[] [1] <nil>]")
 	e.edit(broker.FormatDeadLetterPath(strict.Name), 1, broker.Outgoing{SessionID: "s", Body: []byte("edited")})
-	got, err := e.h.Broker.Receive(e.ctx, strict.Name, broker.ReceiveOptions{Max: 1, Top: 1, Session: "s"})
+	got, err := e.h.Broker.Receive(e.ctx, strict.Name, model.ReceiveOptions{Max: 1, Top: 1, Session: "s"})
 	e.must(err)
 	e.equal("received", deliveryNames(got), "[edited]")
 	e.audit(strict.Name)
@@ -194,5 +195,5 @@ func throughTopic(e *env) {
 	e.keepUntil("it is through", func() bool { return len(e.peek(sinkQueue))+len(e.dead(on.Name)) > 0 })
 	e.equal("dead", reasons(e, on.Name), "[]")
 	p := e.stored(sinkQueue, "m").Properties
-	e.equal("it says", []string{p["zone"], p[broker.PropertyHops], p[broker.PropertyEnqueuedNumber]}, "[north 2 2]")
+	e.equal("it says", []string{p["zone"], p[model.PropertyHops], p[model.PropertyEnqueuedNumber]}, "[north 2 2]")
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // groupRules test conversation groups: their locks, owners and state, and moves between them.
@@ -40,10 +41,10 @@ var groupRules = []test{
 		if err != nil {
 			e.t.Fatal(err)
 		}
-		r := w.settle(commit(u, broker.Effect{
-			Kind: broker.EffectBegin, Conversation: h, From: "//t/Other", To: homeSvc, Contract: broker.ContractDefault, Group: u.Messages[0].Group,
+		r := w.settle(commit(u, model.Effect{
+			Kind: model.EffectBegin, Conversation: h, From: "//t/Other", To: homeSvc, Contract: broker.ContractDefault, Group: u.Messages[0].Group,
 		}))
-		e.equal("consequence", r.Consequence, broker.Refused)
+		e.equal("consequence", r.Consequence, model.Refused)
 		e.wantErr("its error", r.Err, broker.ErrGroupService)
 	}},
 	{"the state of a group goes with its last conversation", func(e *env) {
@@ -73,8 +74,8 @@ var groupRules = []test{
 		if units[i].Messages[0].MessageID != "a0" {
 			i = 1
 		}
-		r := v.settle(commit(units[i], broker.Effect{Kind: broker.EffectMove, Conversation: e.dialog.target("a0"), Group: to}))
-		e.equal("consequence", r.Consequence, broker.Refused)
+		r := v.settle(commit(units[i], model.Effect{Kind: model.EffectMove, Conversation: e.dialog.target("a0"), Group: to}))
+		e.equal("consequence", r.Consequence, model.Refused)
 		e.wantErr("move into a held group", r.Err, broker.ErrGroupLocked)
 		e.wantErr("move into a held group, by an operator", e.h.Broker.Move(e.ctx, e.dialog.target("a0"), to, 0), broker.ErrGroupLocked)
 		e.equal("its group", e.dialog.endpoint(e.dialog.target("a0")).Group, from)
@@ -108,15 +109,15 @@ var groupRules = []test{
 }
 
 func stateBehindEnd(e *env) {
-	put := broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte("v")}
+	put := model.Effect{Kind: model.EffectPutState, Key: "k", Value: []byte("v")}
 	h := e.dialog.begunTarget("m")
 	w := e.open(workQueue, 1)
-	w.commit(w.one("m"), broker.Effect{Kind: broker.EffectEnd, Conversation: h}, put)
+	w.commit(w.one("m"), model.Effect{Kind: model.EffectEnd, Conversation: h}, put)
 	e.equal("behind an END", len(e.snapshot(workQueue).States), 0)
 	h = e.dialog.begunTarget("n")
 	group := e.dialog.endpoint(h).Group
-	w.commit(w.one("n"), broker.Effect{Kind: broker.EffectMove, Conversation: h, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"},
-		put, broker.Effect{Kind: broker.EffectMove, Conversation: h, Group: group}, put)
+	w.commit(w.one("n"), model.Effect{Kind: model.EffectMove, Conversation: h, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"},
+		put, model.Effect{Kind: model.EffectMove, Conversation: h, Group: group}, put)
 	e.equal("behind a move there and back", len(e.snapshot(workQueue).States), 1)
 }
 
@@ -139,7 +140,7 @@ func unreadMoved(e *env) {
 	e.dialog.say(a, "a0")
 	e.dialog.say(b, "b0")
 	to := e.dialog.endpoint(e.dialog.target("b0")).Group
-	w.commit(p, broker.Effect{Kind: broker.EffectMove, Conversation: e.dialog.target("a0"), Group: to})
+	w.commit(p, model.Effect{Kind: model.EffectMove, Conversation: e.dialog.target("a0"), Group: to})
 	e.snapshot(workQueue)
 	e.equal("group of the moved one", e.dialog.endpoint(e.dialog.target("a0")).Group, to)
 	v := e.open(workQueue, 2)
@@ -161,7 +162,7 @@ func namedGroups(e *env) {
 		first := w.one("m0")
 		e.equal("the message's group", first.Messages[0].Group, name)
 		e.equal("state of a new group", len(first.State), 0)
-		w.commit(first, broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte(name)})
+		w.commit(first, model.Effect{Kind: model.EffectPutState, Key: "k", Value: []byte(name)})
 		second := w.one("m1")
 		e.equal("its state", string(second.State["k"]), name)
 		w.commit(second)
@@ -183,10 +184,10 @@ func waitingMoved(e *env) {
 	e.dialog.say(a, "a2")
 	v.none() // moves a1 and a2 to the backlog
 	e.dialog.say(b, "b0", "b1")
-	v.want(broker.RolledBack, pause(ua, time.Minute)) // all of a is in backoff
+	v.want(model.RolledBack, pause(ua, time.Minute)) // all of a is in backoff
 	ub := v.one("b0")
-	v.want(broker.Released, release(ub))
-	w.commit(p, broker.Effect{Kind: broker.EffectMove, Conversation: e.dialog.target("a0"), Group: e.dialog.endpoint(e.dialog.target("b0")).Group})
+	v.want(model.Released, release(ub))
+	w.commit(p, model.Effect{Kind: model.EffectMove, Conversation: e.dialog.target("a0"), Group: e.dialog.endpoint(e.dialog.target("b0")).Group})
 	var got []string
 	for _, id := range v.drain() {
 		if id[0] == 'a' {
@@ -207,10 +208,10 @@ func heldNotMoved(e *env) {
 	v := e.open(workQueue, 1)
 	u := v.one("a0")
 	e.dialog.say(b, "b0")
-	r := w.settle(commit(p, broker.Effect{
-		Kind: broker.EffectMove, Conversation: e.dialog.target("a0"), Group: e.dialog.endpoint(e.dialog.target("b0")).Group,
+	r := w.settle(commit(p, model.Effect{
+		Kind: model.EffectMove, Conversation: e.dialog.target("a0"), Group: e.dialog.endpoint(e.dialog.target("b0")).Group,
 	}))
-	e.equal("consequence", r.Consequence, broker.Refused)
+	e.equal("consequence", r.Consequence, model.Refused)
 	e.wantErr("move of a held group", r.Err, broker.ErrGroupLocked)
 	e.equal("rolled back uncounted", e.stored(workQueue, "p").DeliveryCount, 0)
 	v.commit(u)
@@ -225,7 +226,7 @@ func stateAfterEnd(e *env, a, b string) string {
 	u := w.one("q0")
 	w.commit(u, reply(u, "r0"))
 	u = home.one("r0")
-	home.commit(u, broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte("v")})
+	home.commit(u, model.Effect{Kind: model.EffectPutState, Key: "k", Value: []byte("v")})
 	e.dialog.end(b, 0)
 	e.dialog.say(a, "q1")
 	u = w.one("q1")

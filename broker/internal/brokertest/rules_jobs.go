@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // jobRules are about the life of a job.
@@ -29,7 +30,7 @@ var jobRules = []test{
 		e.equal("backoff, and whether it has an error", []any{failed.DueAt.Sub(failed.StartedAt), failed.Error != ""}, "[1m0s true]")
 		e.advance(time.Minute)
 		w = e.open(jobQueue, 1)
-		w.commit(w.one("a"), result("draft"), result("42"), broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte("v")})
+		w.commit(w.one("a"), result("draft"), result("42"), model.Effect{Kind: model.EffectPutState, Key: "k", Value: []byte("v")})
 		w.close()
 		done := js.is("a", broker.JobCompleted)
 		e.equal("result, error, attempts, failures", []any{string(done.Result), done.Error, done.Attempt, len(done.Attempts)}, "[42  2 1]")
@@ -64,7 +65,7 @@ var jobRules = []test{
 		w := e.open(jobQueue, 1)
 		u := w.one("a")
 		repeated("while running", true)
-		w.want(broker.DeadLettered, deadLetter(u))
+		w.want(model.DeadLettered, deadLetter(u))
 		repeated("with a dead letter", true)
 		first := js.is("a", broker.JobFailed)
 		if _, err := e.h.Broker.Purge(e.ctx, broker.FormatDeadLetterPath(jobQueue)); err != nil {
@@ -73,7 +74,7 @@ var jobRules = []test{
 		e.equal("has a dead letter, before and after the purge", []bool{first.DeadLettered, js.is("a", broker.JobFailed).DeadLettered}, "[true false]")
 		repeated("after the purge", false)
 		e.equal("the earlier job, by its uid", js.must(js.Job(e.ctx, jobQueue, "a", first.UID)).Status, broker.JobFailed)
-		again := broker.Effect{Kind: broker.EffectSendTo, Queue: jobQueue, Message: message("a")}
+		again := model.Effect{Kind: model.EffectSendTo, Queue: jobQueue, Message: message("a")}
 		w.commit(w.one("a"), again, again)
 		js.is("a", broker.JobQueued)
 		e.equal("all jobs", js.list("", 2), "[a a a]")
@@ -112,9 +113,9 @@ var jobRules = []test{
 		w.fail(w.one("a"))
 		js.must(js.RetryJob(e.ctx, jobQueue, "a", ""))
 		e.keep()
-		w.want(broker.DeadLettered, failure(w.one("a")))
+		w.want(model.DeadLettered, failure(w.one("a")))
 		failed := js.is("a", broker.JobFailed)
-		e.equal("the handler's error", strings.HasPrefix(failed.Error, broker.ReasonHandlerError), true)
+		e.equal("the handler's error", strings.HasPrefix(failed.Error, model.ReasonHandlerError), true)
 		e.equal("status and uid", js.must(js.RetryJob(e.ctx, jobQueue, "a", "")).UID, failed.UID)
 		w.commit(w.one("a"))
 		e.equal("attempts", js.is("a", broker.JobCompleted).Attempt, 3)
@@ -125,7 +126,7 @@ var jobRules = []test{
 		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, js.start("a", 0).SequenceNumber, "Operator", "why"))
 		for skip := 0; js.must(js.Job(e.ctx, jobQueue, "a", "")).DeadLettered; skip++ {
 			e.h.LoseCall(skip, 1000)
-			_, err := e.h.Broker.(broker.Jobs).RetryJob(e.ctx, jobQueue, "a", "")
+			_, err := e.h.Broker.(model.Jobs).RetryJob(e.ctx, jobQueue, "a", "")
 			if e.h.Calm(); err != nil {
 				e.wantErr(fmt.Sprint("after call ", skip), err, broker.ErrUnreachable)
 			}
@@ -136,7 +137,7 @@ var jobRules = []test{
 		js.start("a", 0)
 		w, other := e.open(jobQueue, 1), e.open(jobQueue, 1)
 		report := func(w *worker, progress string) error {
-			answers, err := js.ReportJobs(e.ctx, jobQueue, []broker.JobReport{{Reader: w.r.Name(), ID: "a", Progress: []byte(progress)}})
+			answers, err := js.ReportJobs(e.ctx, jobQueue, []model.JobReport{{Reader: w.r.Name(), ID: "a", Progress: []byte(progress)}})
 			if err != nil {
 				return err
 			}
@@ -145,7 +146,7 @@ var jobRules = []test{
 		u := w.one("a")
 		e.wantErr("the holder", report(w, "40"), nil)
 		e.wantErr("another reader", report(other, "1"), broker.ErrLockLost)
-		e.wantErr("too much", report(w, strings.Repeat("x", broker.MaxJobProgress+1)), broker.ErrJobDataSize)
+		e.wantErr("too much", report(w, strings.Repeat("x", model.MaxJobProgress+1)), broker.ErrJobDataSize)
 		w.fail(u)
 		e.wantErr("after the settlement", report(w, "2"), broker.ErrLockLost)
 		e.equal("progress", string(js.is("a", broker.JobRetrying).Progress), "40")
@@ -154,13 +155,13 @@ var jobRules = []test{
 		js := e.jobs(func(q *broker.QueueSettings) { q.MaxMessageSize = 100 })
 		js.start("a", 0)
 		token := e.token.take(jobQueue, 1, "a")[0].Token
-		answers, err := js.ReportJobs(e.ctx, jobQueue, []broker.JobReport{{Token: token, Progress: []byte("half")}})
+		answers, err := js.ReportJobs(e.ctx, jobQueue, []model.JobReport{{Token: token, Progress: []byte("half")}})
 		e.equal("report", []any{answers, err}, "[[<nil>] <nil>]")
 		_, err = e.h.Broker.Settle(e.ctx, jobQueue, token, commit(nil, result(strings.Repeat("x", 101))))
 		e.wantErr("a large result", err, broker.ErrJobDataSize)
-		_, err = e.h.Broker.Settle(e.ctx, jobQueue, token, broker.Settlement{Verdict: broker.VerdictDefer})
+		_, err = e.h.Broker.Settle(e.ctx, jobQueue, token, model.Settlement{Verdict: model.VerdictDefer})
 		e.wantErr("deferral", err, broker.ErrNotForJobs)
-		e.token.settle(jobQueue, token, commit(nil, result("ok")), broker.Committed)
+		e.token.settle(jobQueue, token, commit(nil, result("ok")), model.Committed)
 		job := js.is("a", broker.JobCompleted)
 		e.equal("progress and result", string(job.Progress)+" "+string(job.Result), "half ok")
 	}},
@@ -170,12 +171,12 @@ var jobRules = []test{
 		js.start("later", time.Hour)
 		w := e.open(jobQueue, 1)
 		w.commit(w.one("done"))
-		w.want(broker.DeadLettered, deadLetter(w.one("dead")))
+		w.want(model.DeadLettered, deadLetter(w.one("dead")))
 		w.fail(w.one("backoff"))
 		w.one("busy")
 		js.cancel("dropped")
 		var lists [][]string
-		for _, status := range broker.JobStatuses() {
+		for _, status := range model.JobStatuses() {
 			lists = append(lists, js.list(status, 1))
 		}
 		e.equal("by status", lists, "[[later] [q2 q1] [busy] [backoff] [] [done] [dead] [dropped]]")
@@ -203,7 +204,7 @@ var jobRules = []test{
 		js := e.jobs(func(q *broker.QueueSettings) { q.Jobs.MaxFinished, q.MaxMessageSize, q.MaxSize = 3, 8000, 10_000 })
 		e.send(jobQueue, numbered("j", 6)...)
 		w := e.open(jobQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("j0")))
+		w.want(model.DeadLettered, deadLetter(w.one("j0")))
 		for _, id := range numbered("j", 6)[1:] {
 			w.commit(w.one(id), result(strings.Repeat("x", 2000)))
 		}
@@ -226,9 +227,9 @@ var jobRules = []test{
 		js.start("purged later", time.Hour)
 		w := e.open(jobQueue, 1)
 		u := w.one("lost")
-		w.want(broker.Released, release(u))
+		w.want(model.Released, release(u))
 		e.h.LoseEntry(jobQueue, u.Messages[0].Ref)
-		w.want(broker.Released, release(w.one("deleted")))
+		w.want(model.Released, release(w.one("deleted")))
 		e.wantErr("delete", e.h.Broker.DeleteMessage(e.ctx, jobQueue, numbers[1]), nil)
 		e.wantErr("dead-letter", e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, numbers[2], "Operator", "why"), nil)
 		e.wantErr("cancel", e.h.Broker.Cancel(e.ctx, jobQueue, unscheduled.SequenceNumber), nil)
@@ -297,7 +298,7 @@ func rejectedForJobs(e *env) {
 	e.wantErr("edit", err, broker.ErrNotForJobs)
 	e.wantErr("state", e.h.Broker.SetSessionState(e.ctx, jobQueue, "a", broker.GroupState{"k": []byte("v")}), broker.ErrNotForJobs)
 	u := e.open(jobQueue, 1).one("a")
-	e.wantErr("deferral", e.h.Broker.CheckEffect(e.ctx, u, &broker.Effect{Kind: broker.EffectDefer}), broker.ErrNotForJobs)
+	e.wantErr("deferral", e.h.Broker.CheckEffect(e.ctx, u, &model.Effect{Kind: model.EffectDefer}), broker.ErrNotForJobs)
 	forwarder := broker.DefaultQueue(sinkQueue, false)
 	forwarder.ForwardDeadTo = jobQueue
 	for _, defs := range []broker.Definitions{{Services: []broker.Service{{Name: "//t/Jobs", Queue: jobQueue}}}, {Queues: []broker.QueueSettings{forwarder}}} {

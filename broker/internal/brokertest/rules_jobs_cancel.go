@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // jobCancelRules are about cancelling jobs.
@@ -18,15 +19,15 @@ var jobCancelRules = []test{
 	{"a cancelled attempt commits nothing and counts nothing, however it ends", func(e *env) {
 		js := e.jobs()
 		w := e.open(jobQueue, 1)
-		withEffects := func(u *broker.Unit) broker.Settlement { return commit(u, result("r"), sendTo(sinkQueue, "effect")) }
-		for _, end := range []func(*broker.Unit) broker.Settlement{withEffects, failure, deadLetter, release, func(u *broker.Unit) broker.Settlement { return commit(u) }} {
+		withEffects := func(u *model.Unit) model.Settlement { return commit(u, result("r"), sendTo(sinkQueue, "effect")) }
+		for _, end := range []func(*model.Unit) model.Settlement{withEffects, failure, deadLetter, release, func(u *model.Unit) model.Settlement { return commit(u) }} {
 			js.start("a", 0)
 			u := w.one("a")
 			job := js.cancel("a")
 			e.equal("status, and cancelling", []any{job.Status, job.Cancelling}, "[running true]")
-			answers, _ := js.ReportJobs(e.ctx, jobQueue, []broker.JobReport{{Reader: w.r.Name(), ID: "a"}})
+			answers, _ := js.ReportJobs(e.ctx, jobQueue, []model.JobReport{{Reader: w.r.Name(), ID: "a"}})
 			e.wantErr("heartbeat", answers[0], broker.ErrJobCancelled)
-			e.equal("consequence", w.settle(end(u)).Consequence, broker.Released)
+			e.equal("consequence", w.settle(end(u)).Consequence, model.Released)
 			e.equal("failed attempts", len(js.is("a", broker.JobCancelled).Attempts), 0)
 			js.empty()
 		}
@@ -58,16 +59,16 @@ var jobCancelRules = []test{
 	}},
 	{"a workflow's step cannot commit after its cancel, and its undo step can", func(e *env) {
 		js := e.jobs()
-		page := func(number int, heeded broker.Cancellation, outcome broker.JobStatus) broker.Effect {
-			c := broker.JournalCommit{Page: []byte("page"), Pages: number, Digest: "v1", Wake: time.UnixMilli(1), Heeded: heeded, Outcome: outcome}
-			return broker.Effect{Kind: broker.EffectJournal, Journal: &c}
+		page := func(number int, heeded broker.Cancellation, outcome broker.JobStatus) model.Effect {
+			c := model.JournalCommit{Page: []byte("page"), Pages: number, Digest: "v1", Wake: time.UnixMilli(1), Heeded: heeded, Outcome: outcome}
+			return model.Effect{Kind: model.EffectJournal, Journal: &c}
 		}
 		js.start("a", 0)
 		w := e.open(jobQueue, 1)
 		w.commit(w.one("a"), page(1, broker.NotCancelled, ""))
 		step := w.one("") // only the first message of a workflow has a body
 		js.cancel("a")
-		w.want(broker.Released, commit(step, page(2, broker.NotCancelled, broker.JobCompleted)))
+		w.want(model.Released, commit(step, page(2, broker.NotCancelled, broker.JobCompleted)))
 		w.commit(w.one(""), page(2, broker.CancelAndUndo, broker.JobCancelled))
 		js.is("a", broker.JobCancelled)
 		js.empty()
@@ -111,11 +112,11 @@ var jobCancelRules = []test{
 		e.equal("in doubt", []bool{js.cancel("committed").Cancelling, js.cancel("rolled back").Cancelling}, "[true true]")
 		e.advance(time.Second)
 		w := js.inboxWorker()
-		w.want(broker.Released, release(w.one("committed"))) // as a host that could not ask the database
+		w.want(model.Released, release(w.one("committed"))) // as a host that could not ask the database
 		u := w.one("committed")
-		e.equal("mark", u.Messages[0].Properties[broker.PropertyCancelled], "1")
+		e.equal("mark", u.Messages[0].Properties[model.PropertyCancelled], "1")
 		w.commit(u)
-		w.want(broker.Released, broker.Settlement{Unit: w.one("rolled back"), Verdict: broker.VerdictRelease, JobCancelled: true})
+		w.want(model.Released, model.Settlement{Unit: w.one("rolled back"), Verdict: model.VerdictRelease, JobCancelled: true})
 		js.is("committed", broker.JobCompleted)
 		js.is("rolled back", broker.JobCancelled)
 		js.empty()
@@ -124,7 +125,7 @@ var jobCancelRules = []test{
 		js := e.jobs()
 		e.send(jobQueue, "postponed", "failed")
 		w := js.inboxWorker()
-		w.want(broker.Postponed, broker.Settlement{Unit: w.one("postponed"), Verdict: broker.VerdictPostpone, Pause: time.Hour})
+		w.want(model.Postponed, model.Settlement{Unit: w.one("postponed"), Verdict: model.VerdictPostpone, Pause: time.Hour})
 		w.fail(w.one("failed"))
 		e.equal("statuses", []broker.JobStatus{js.cancel("postponed").Status, js.cancel("failed").Status}, "[queued cancelled]")
 		w.one("postponed")
@@ -135,9 +136,9 @@ func cancelUnheld(e *env, js jobs) {
 	e.send(jobQueue, "dead", "backoff", "released", "unread")
 	js.start("scheduled", time.Hour)
 	w := e.open(jobQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("dead")))
+	w.want(model.DeadLettered, deadLetter(w.one("dead")))
 	w.fail(w.one("backoff"))
-	w.want(broker.Released, release(w.one("released")))
+	w.want(model.Released, release(w.one("released")))
 	for _, id := range []string{"dead", "backoff", "released", "unread", "scheduled", "scheduled"} {
 		job := js.cancel(id)
 		e.equal(id, []any{job.Status, job.Cancelling, job.Error}, "[cancelled false ]")

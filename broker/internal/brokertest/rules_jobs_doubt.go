@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // jobDoubtRules are about jobs whose attempt may have committed in a database.
@@ -45,7 +46,7 @@ var jobDoubtRules = []test{
 		e.must(e.h.Broker.DeadLetterMessage(e.ctx, jobQueue, number, "Operator", "why"))
 		token := e.token.take(path, 1, "a")[0].Token
 		js.cancel("a")
-		e.token.settle(path, token, commit(nil), broker.Committed)
+		e.token.settle(path, token, commit(nil), model.Committed)
 		js.is("a", broker.JobFailed)
 		js.empty()
 	}},
@@ -74,7 +75,7 @@ var jobDoubtRules = []test{
 		w := js.inboxWorker()
 		w.commit(w.one("first"))
 		js.start("a", time.Second)
-		lost := &broker.Unit{Group: "s:a", Messages: []broker.Message{{JobUID: js.is("a", broker.JobScheduled).UID}}}
+		lost := &model.Unit{Group: "s:a", Messages: []broker.Message{{JobUID: js.is("a", broker.JobScheduled).UID}}}
 		js.restart(time.Second)
 		js.applyReceipt(lost, result("42"))
 		e.equal("result", string(js.is("a", broker.JobCompleted).Result), "42")
@@ -134,7 +135,7 @@ var jobDoubtRules = []test{
 // releaseExternally has an external consumer receive a job and release it.
 func (js jobs) releaseExternally(id string) {
 	js.t.Helper()
-	js.env.token.settle(jobQueue, js.env.token.take(jobQueue, 1, id)[0].Token, release(nil), broker.Released)
+	js.env.token.settle(jobQueue, js.env.token.take(jobQueue, 1, id)[0].Token, release(nil), model.Released)
 }
 
 // restart advances the clock without maintenance, and then simulates a restart by changing the identity of the store's server.
@@ -148,12 +149,12 @@ func (js jobs) restart(after time.Duration) {
 }
 
 // applyReceipt does what a sweep does for an attempt whose host died after the database's commit.
-func (js jobs) applyReceipt(u *broker.Unit, effects ...broker.Effect) {
+func (js jobs) applyReceipt(u *model.Unit, effects ...model.Effect) {
 	js.t.Helper()
-	receipts := js.h.Broker.(broker.Receipts)
+	receipts := js.h.Broker.(model.Receipts)
 	encoded, err := receipts.EncodeEffects(js.ctx, jobQueue, u, effects)
 	js.base.must(err)
-	receipt := broker.DatabaseReceipt{Source: "db", Number: 1, Group: u.Group, Deadline: js.env.queue(plainQueue).At.Add(time.Hour), Effects: encoded}
+	receipt := model.DatabaseReceipt{Source: "db", Number: 1, Group: u.Group, Deadline: js.env.queue(plainQueue).At.Add(time.Hour), Effects: encoded}
 	applied, err := receipts.ApplyReceipt(js.ctx, jobQueue, &receipt)
 	js.equal("applied", []any{applied, err}, "[true <nil>]")
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fullJobRules need Harness.Full.
@@ -14,8 +15,8 @@ var fullJobRules = []test{
 		js.start("scheduled", time.Hour)
 		js.debounce("done", "follower", time.Second)
 		w := e.open(jobQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("dead")))
-		w.want(broker.DeadLettered, deadLetter(w.one("purged")))
+		w.want(model.DeadLettered, deadLetter(w.one("dead")))
+		w.want(model.DeadLettered, deadLetter(w.one("purged")))
 		e.open(jobQueue, 1).one("lost host")
 		e.h.Full(true)
 		defer e.h.Full(false)
@@ -24,12 +25,12 @@ var fullJobRules = []test{
 		for _, id := range []string{"dead", "lost host", "interrupted", "queued", "scheduled"} {
 			js.cancel(id)
 		}
-		answers, err := js.ReportJobs(e.ctx, jobQueue, []broker.JobReport{{Reader: w.r.Name(), ID: "interrupted", Progress: []byte("1")}})
+		answers, err := js.ReportJobs(e.ctx, jobQueue, []model.JobReport{{Reader: w.r.Name(), ID: "interrupted", Progress: []byte("1")}})
 		e.must(err)
 		e.wantErr("heartbeat", answers[0], broker.ErrJobCancelled)
-		w.want(broker.Released, commit(u))
+		w.want(model.Released, commit(u))
 		w.commit(w.one("done"), result("42"))
-		e.token.settle(jobQueue, e.token.take(jobQueue, 1, "by token")[0].Token, commit(nil, result("43")), broker.Committed)
+		e.token.settle(jobQueue, e.token.take(jobQueue, 1, "by token")[0].Token, commit(nil, result("43")), model.Committed)
 		e.equal("result", string(js.is("by token", broker.JobCompleted).Result), "43")
 		w.fail(w.one("retried"))
 		e.must(e.h.Broker.DeleteMessage(e.ctx, jobQueue, js.is("deleted", broker.JobQueued).SequenceNumber))

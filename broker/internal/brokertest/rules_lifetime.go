@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // lifetimeRules are about the lifetime of dialogs (DG-10, DG-11).
@@ -118,7 +119,7 @@ func lifetimeEnds(e *env) {
 // withoutConversation returns the ids of the dead letters of path that have the reason ReasonNoConversation.
 func withoutConversation(e *env, path string) (ids []string) {
 	for _, m := range e.dead(path) {
-		if m.Dead.Reason == broker.ReasonNoConversation {
+		if m.Dead.Reason == model.ReasonNoConversation {
 			ids = append(ids, m.MessageID)
 		}
 	}
@@ -137,8 +138,8 @@ func autoEndKeepsUnread(e *env) {
 	e.advance(8 * time.Second)
 	w.commit(held)
 
-	settlement := broker.Settlement{Unit: w.one("Error"), Verdict: broker.VerdictCommit}
-	broker.AutoEnd(&settlement)
+	settlement := model.Settlement{Unit: w.one("Error"), Verdict: model.VerdictCommit}
+	model.AutoEnd(&settlement)
 	w.commit(settlement.Unit, settlement.Effects...)
 	e.keep()
 	w.none()
@@ -163,15 +164,15 @@ func expiresAfterSenderEnded(e *env) {
 }
 
 func lifetimeValues(e *env) {
-	for _, bad := range []time.Duration{-time.Second, time.Nanosecond, 999 * time.Millisecond, broker.MaxLifetime + 1} {
+	for _, bad := range []time.Duration{-time.Second, time.Nanosecond, 999 * time.Millisecond, model.MaxLifetime + 1} {
 		_, err := e.h.Broker.Begin(e.ctx, broker.Dialog{From: homeSvc, To: workSvc, Lifetime: bad})
 		e.wantErr("lifetime "+bad.String(), err, broker.ErrLifetime)
 	}
 	side := e.dialog.endpoint(e.dialog.begin())
 	e.equal("no default", side.ExpiresAt.IsZero(), true)
-	side = e.dialog.endpoint(e.dialog.beginFor(broker.MaxLifetime))
-	e.equal("longest", side.ExpiresAt.Sub(side.CreatedAt), broker.MaxLifetime)
-	forever := e.dialog.beginFor(broker.Forever)
+	side = e.dialog.endpoint(e.dialog.beginFor(model.MaxLifetime))
+	e.equal("longest", side.ExpiresAt.Sub(side.CreatedAt), model.MaxLifetime)
+	forever := e.dialog.beginFor(model.Forever)
 	e.equal("forever", e.dialog.endpoint(forever).ExpiresAt.IsZero(), true)
 	e.dialog.say(forever, "m")
 	e.equal("forever at the target", e.dialog.endpoint(e.dialog.target("m")).ExpiresAt.IsZero(), true)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // lostHostRules are about hosts that die or stall: what they held, what is counted, and what they may still do.
@@ -34,14 +35,14 @@ func killerPoison(e *env) {
 func crashes(e *env, queue, id string) int {
 	e.t.Helper()
 	for n := range 20 {
-		r, err := e.h.Broker.OpenReader(e.ctx, queue, broker.ReaderOptions{Slots: 1, Limit: 1000})
+		r, err := e.h.Broker.OpenReader(e.ctx, queue, model.ReaderOptions{Slots: 1, Limit: 1000})
 		if errors.Is(err, broker.ErrQueueDisabled) {
 			return n
 		}
 		if err != nil {
 			e.t.Fatalf("open reader: %v", err)
 		}
-		w := &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, 1)}
+		w := &worker{e: e, r: r, top: 1, slots: make([][]*model.Unit, 1)}
 		if us := w.receive().Units; len(us) != 1 || name(us[0].Messages[0]) != id {
 			w.close()
 			return n
@@ -59,7 +60,7 @@ func killerDeadLetter(e *env) {
 	d := e.dead(plainQueue)
 	e.equal("dead letters", len(d), 1)
 	e.equal("reason", []any{d[0].Dead.Reason, d[0].DeliveryCount}, "[MaxDeliveryCountExceeded 10]")
-	e.equal("host crash told", contains(d[0].Dead.LastError, broker.ReasonHostCrash), true)
+	e.equal("host crash told", contains(d[0].Dead.LastError, model.ReasonHostCrash), true)
 	e.equal("the rest", e.drainAll(plainQueue), "[OK]")
 }
 
@@ -67,7 +68,7 @@ func lateClose(e *env) {
 	e.send(workQueue, "m")
 	w := e.open(workQueue, 1)
 	w.one("m")
-	e.h.Advance(broker.DefaultLease + time.Second)
+	e.h.Advance(model.DefaultLease + time.Second)
 	_ = w.r.Close(e.ctx) // an expired lease is lost even before it is reaped, so this changes nothing
 	e.keep()
 	e.equal("the lost lease was counted", e.stored(workQueue, "m").PoisonCount, 1)
@@ -85,7 +86,7 @@ func deathsCounted(e *env) {
 		e.equal("status after a death", e.queue(workQueue).Status == broker.QueueOff, death == 5)
 	}
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
-	_, err := e.h.Broker.OpenReader(e.ctx, workQueue, broker.ReaderOptions{Slots: 1, Limit: 1})
+	_, err := e.h.Broker.OpenReader(e.ctx, workQueue, model.ReaderOptions{Slots: 1, Limit: 1})
 	e.wantErr("open a reader on a queue that is off", err, broker.ErrQueueDisabled)
 }
 
@@ -101,7 +102,7 @@ func uncertainDeaths(e *env) {
 		e.equal("counts of "+id, []int{m.PoisonCount, m.DeliveryCount, m.Uncertain}, "[0 0 1]")
 	}
 	e.wantErr("renew by the woken reader", w.r.Renew(e.ctx), broker.ErrLockLost)
-	_, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{commit(units[0])}})
+	_, err := w.turn(model.TurnRequest{Settle: []model.Settlement{commit(units[0])}})
 	e.wantErr("commit by the woken reader", err, broker.ErrLockLost)
 
 	w = e.open(workQueue, 1)
@@ -134,9 +135,9 @@ func readerNames(e *env) {
 		seen[w.r.Name()] = true
 		alive = w
 	}
-	e.h.Advance(broker.DefaultLease * 6 / 10)
+	e.h.Advance(model.DefaultLease * 6 / 10)
 	alive.none()
-	e.h.Advance(broker.DefaultLease * 6 / 10)
+	e.h.Advance(model.DefaultLease * 6 / 10)
 	e.keep()
 	alive.one("m")
 }
@@ -145,9 +146,9 @@ func expiredCommit(e *env) {
 	e.send(workQueue, "m")
 	w := e.open(workQueue, 1)
 	u := w.one("m")
-	e.h.Advance(broker.DefaultLease + time.Second) // an expired lease is lost even before it is reaped
-	_, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{
-		commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: message("out")}),
+	e.h.Advance(model.DefaultLease + time.Second) // an expired lease is lost even before it is reaped
+	_, err := w.turn(model.TurnRequest{Settle: []model.Settlement{
+		commit(u, model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: message("out")}),
 	}})
 	e.wantErr("late commit", err, broker.ErrLockLost)
 	e.keep()
@@ -163,7 +164,7 @@ func severalDie(e *env) {
 	w.top = 2
 	w.one("m0", "m1")
 	rep := e.expire()
-	e.equal("deaths", []any{len(rep.DeadReaders), rep.DeadReaders[0].Consequence}, []any{2, broker.RolledBack})
+	e.equal("deaths", []any{len(rep.DeadReaders), rep.DeadReaders[0].Consequence}, []any{2, model.RolledBack})
 	w = e.open(plainQueue, 1)
 	w.top = 3
 	u := w.one("m0")
@@ -201,7 +202,7 @@ func lostHost(e *env) {
 		e.send(plainQueue, fmt.Sprint(i))
 	}
 	w := e.open(plainQueue, 12)
-	_, err := w.turn(broker.TurnRequest{Free: []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}, Empty: 12, Top: 1})
+	_, err := w.turn(model.TurnRequest{Free: []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}, Empty: 12, Top: 1})
 	if err != nil {
 		e.t.Fatal(err)
 	}

@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // measured returns a queue's metrics.
-func (e *env) measured(queue string) broker.QueueMeasures {
+func (e *env) measured(queue string) model.QueueMeasures {
 	e.t.Helper()
 	m, err := e.h.Broker.Measure(e.ctx)
 	e.equal("measure", err, nil)
@@ -18,7 +19,7 @@ func (e *env) measured(queue string) broker.QueueMeasures {
 		}
 	}
 	e.t.Fatalf("queue %s is not measured", queue)
-	return broker.QueueMeasures{}
+	return model.QueueMeasures{}
 }
 
 // measureRules test the metrics that Measure reports.
@@ -34,7 +35,7 @@ var measureRules = []test{
 		_, err := e.h.Broker.Send(e.ctx, plainQueue, broker.Outgoing{MessageID: "c", Delay: time.Minute})
 		e.equal("send", err, nil)
 		is("one scheduled", 3, 1, 0, 2)
-		e.h.Advance(time.Minute + broker.LateAfter - time.Millisecond)
+		e.h.Advance(time.Minute + model.LateAfter - time.Millisecond)
 		is("nobody has seen to it yet", 3, 1, 0, 2)
 		e.h.Advance(time.Millisecond)
 		is("late, and a look changes nothing", 3, 1, 1, 2)
@@ -44,7 +45,7 @@ var measureRules = []test{
 	}},
 	{"a queue says when its oldest dead letter died, and counts 100 reasons that handlers invent, then others together (BT-20)", func(e *env) {
 		e.equal("no dead letter", e.measured(plainQueue).OldestDead.IsZero(), true)
-		const invented = broker.MaxMeasuredReasons + 5
+		const invented = model.MaxMeasuredReasons + 5
 		w := e.open(plainQueue, 1)
 		for i := range invented {
 			id := fmt.Sprint("m", i)

@@ -3,7 +3,7 @@ package brokertest
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // orderRules are about the order inside a conversation and a unit (G2, SM-5, SM-7).
@@ -62,7 +62,7 @@ func manyTimers(e *env) {
 	e.send(workQueue, "p")
 	w := e.open(workQueue, 1)
 	p := w.one("p")
-	var arms []broker.Effect
+	var arms []model.Effect
 	for _, id := range numbered("m", n) {
 		e.dialog.say(e.dialog.begin(), id)
 		arms = append(arms, arm(e.dialog.target(id), time.Second))
@@ -86,7 +86,7 @@ func manyTimers(e *env) {
 func fourReaders(e *env) {
 	e.dialog.say(e.dialog.begin(), numbered("m", 10)...)
 	var got []string
-	workInTurns(e, workQueue, 4, func(w *worker, u *broker.Unit, _ int) {
+	workInTurns(e, workQueue, 4, func(w *worker, u *model.Unit, _ int) {
 		w.commit(u)
 		got = append(got, unitNames(u)...)
 	})
@@ -113,7 +113,7 @@ func timerOvertakesOwn(e *env) {
 	e.dialog.timerScene()
 	e.dialog.say(e.dialog.begin(), "b0")
 	w := e.open(workQueue, 1)
-	w.want(broker.Released, release(w.one("b0"))) // so that a reader has seen b0; a timer counts as seen on arrival
+	w.want(model.Released, release(w.one("b0"))) // so that a reader has seen b0; a timer counts as seen on arrival
 	e.advance(2 * time.Second)
 	e.equal("order of conversations", w.drain(), "[b0 Timer]")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // parkedRules are the rules of on_dead_letter: park.
@@ -33,7 +34,7 @@ var parkedRules = []test{
 		e.alter(plainQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
 		e.send(plainQueue, "p0", "p1")
 		w := e.open(plainQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("p0")))
+		w.want(model.DeadLettered, deadLetter(w.one("p0")))
 		e.equal("next", w.drain(), "[p1]")
 		e.equal("parked", e.queue(plainQueue).Parked, 0)
 		e.audit()
@@ -55,8 +56,8 @@ var parkedRules = []test{
 		e.parking.on()
 		seqs := e.sendSession(workQueue, "a", "m0", "m1", "m2")
 		got := e.token.take(workQueue, 2, "m0", "m1")
-		e.token.settle(workQueue, got[0].Token, commit(got[0].Unit, bury(0, "Bad")), broker.Committed)
-		e.token.settle(workQueue, got[1].Token, commit(got[1].Unit), broker.Committed)
+		e.token.settle(workQueue, got[0].Token, commit(got[0].Unit, bury(0, "Bad")), model.Committed)
+		e.token.settle(workQueue, got[1].Token, commit(got[1].Unit), model.Committed)
 		e.token.take(workQueue, 9)
 		e.parking.resubmit(seqs[0])
 		e.equal("goes on", e.drainAll(workQueue), "[m0 m2]")
@@ -89,9 +90,9 @@ func dialogParked(e *env) {
 	w.commit(w.one("m0"))
 	u := w.one("m1")
 	h := u.Messages[0].Conversation
-	w.want(broker.DeadLettered, deadLetter(u))
+	w.want(model.DeadLettered, deadLetter(u))
 	w.none()
-	sides, err := e.h.Broker.(broker.DialogInspector).InspectDialog(e.ctx, h, 5)
+	sides, err := e.h.Broker.(model.DialogInspector).InspectDialog(e.ctx, h, 5)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -111,7 +112,7 @@ func anyOrder(e *env) {
 	e.sendSession(workQueue, "a", numbered("m", 5)...)
 	w := e.open(workQueue, 1)
 	w.top = 3
-	w.want(broker.DeadLettered, deadLetter(w.one("m0", "m1", "m2")))
+	w.want(model.DeadLettered, deadLetter(w.one("m0", "m1", "m2")))
 	e.parking.resubmit(3)
 	w.none()
 	e.parking.resubmit(1)
@@ -128,11 +129,11 @@ func placesInUnits(e *env) {
 		e.dialog.say(e.dialog.begin(), numbered("m", 4)...)
 		w := e.open(workQueue, 1)
 		w.top = 2
-		w.want(broker.DeadLettered, deadLetter(w.one("m0", "m1")))
+		w.want(model.DeadLettered, deadLetter(w.one("m0", "m1")))
 		dead := e.dead(workQueue)
 		e.parking.resubmit(dead[1].SequenceNumber, dead[0].SequenceNumber)
 		w.top = 3
-		w.want(broker.Released, release(w.one("m0", "m1", "m2"))) // goes back in order
+		w.want(model.Released, release(w.one("m0", "m1", "m2"))) // goes back in order
 		e.snapshot(workQueue)
 		u := w.one("m0", "m1", "m2")
 		if dies { // a dead host's unit goes back in order too
@@ -152,7 +153,7 @@ func diesAgain(e *env) {
 	e.parking.session("m0", "m1")
 	e.parking.resubmit(1)
 	w := e.open(workQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+	w.want(model.DeadLettered, deadLetter(w.one("m0")))
 	w.none()
 	d := e.dead(workQueue)
 	e.equal("parks again", []any{len(d), d[0].SequenceNumber, d[0].Dead.Parks}, []any{1, 3, true})
@@ -164,14 +165,14 @@ func diesAgain(e *env) {
 func receivedDead(e *env) {
 	e.parking.session("m0", "m1")
 	path := broker.FormatDeadLetterPath(workQueue)
-	d, err := e.h.Broker.Receive(e.ctx, path, broker.ReceiveOptions{Max: 1, Top: 1})
+	d, err := e.h.Broker.Receive(e.ctx, path, model.ReceiveOptions{Max: 1, Top: 1})
 	if err != nil || len(d) != 1 {
 		e.t.Fatalf("receive the dead letter: %v, %v", d, err)
 	}
 	_, err = e.h.Broker.Resubmit(e.ctx, workQueue, 1)
 	e.wantErr("resubmit what is in a receiver's hands", err, broker.ErrGroupLocked)
 	e.equal("still parked", e.drainAll(workQueue), "[]")
-	if _, err := e.h.Broker.Settle(e.ctx, path, d[0].Token, broker.Settlement{Verdict: broker.VerdictCommit}); err != nil {
+	if _, err := e.h.Broker.Settle(e.ctx, path, d[0].Token, model.Settlement{Verdict: model.VerdictCommit}); err != nil {
 		e.t.Fatal(err)
 	}
 	e.equal("goes on", e.drainAll(workQueue), "[m1]")
@@ -183,7 +184,7 @@ func endOfParked(e *env) {
 	e.alter(homeQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
 	a, _ := e.dialog.sharedGroup()
 	w := e.open(homeQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("a0")))
+	w.want(model.DeadLettered, deadLetter(w.one("a0")))
 	w.none()
 	e.snapshot(homeQueue)
 	e.dialog.end(a, 0)
@@ -200,7 +201,7 @@ func timersWait(e *env) {
 	c, h := e.dialog.timerScene()
 	e.dialog.say(c, "m0", "m1")
 	w := e.open(workQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+	w.want(model.DeadLettered, deadLetter(w.one("m0")))
 	e.advance(2 * time.Second) // the timer fires
 	e.dialog.end(c, 12)        // an Error arrives
 	w.none()
@@ -215,7 +216,7 @@ func movedWhileParked(e *env) {
 	e.alter(homeQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
 	a, b := e.dialog.sharedGroup()
 	w := e.open(homeQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("a0")))
+	w.want(model.DeadLettered, deadLetter(w.one("a0")))
 	const fresh = "00000000-0000-4000-8000-0000000000aa"
 	e.wantErr("move", e.h.Broker.Move(e.ctx, a, fresh, 0), broker.ErrParked)
 	if err := e.h.Broker.Move(e.ctx, b, fresh, 0); err != nil { // b has no dead letter, so it can leave the parked group
@@ -257,7 +258,7 @@ func noPauseBeside(e *env) {
 	w.fail(w.one("m0"))
 	e.advance(2 * time.Second)
 	w.top = 2
-	w.want(broker.DeadLettered, failure(w.one("m0"))) // it failed before, so it comes alone
+	w.want(model.DeadLettered, failure(w.one("m0"))) // it failed before, so it comes alone
 	w.none()
 	e.equal("pauses", len(e.snapshot(workQueue).Retry), 0)
 	e.parking.resubmit(1)
@@ -305,11 +306,11 @@ func movedAndParked(e *env) {
 	h := e.dialog.begunTarget("m0", "m1")
 	w := e.open(workQueue, 1)
 	w.top = 2
-	move := broker.Effect{Kind: broker.EffectMove, Conversation: h, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"}
+	move := model.Effect{Kind: model.EffectMove, Conversation: h, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"}
 	r := w.settle(commit(w.one("m0", "m1"), bury(0, "Bad"), move))
-	e.equal("dead letter and move", []any{r.Consequence, r.Err}, []any{broker.Refused, broker.ErrParked})
+	e.equal("dead letter and move", []any{r.Consequence, r.Err}, []any{model.Refused, broker.ErrParked})
 	r = w.settle(commit(w.one("m0"), move, bury(0, "Bad")))
-	e.equal("move and dead letter", []any{r.Consequence, r.Err}, []any{broker.Refused, broker.ErrParked})
+	e.equal("move and dead letter", []any{r.Consequence, r.Err}, []any{model.Refused, broker.ErrParked})
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "continue" })
 	w.commit(w.one("m0"), move, bury(0, "Bad"))
 	e.equal("where nothing parks", w.drain(), "[m1]")
@@ -320,7 +321,7 @@ func endedAndParked(e *env) {
 	e.parking.on()
 	for i, last := range []bool{false, true} {
 		h := e.dialog.begunTarget(fmt.Sprint("m", i))
-		effects := []broker.Effect{{Kind: broker.EffectEnd, Conversation: h}, bury(0, "Bad")}
+		effects := []model.Effect{{Kind: model.EffectEnd, Conversation: h}, bury(0, "Bad")}
 		if last {
 			slices.Reverse(effects)
 		}
@@ -336,9 +337,9 @@ func sharedPark(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.OnDeadLetter = "park" })
 	e.sendSession(plainQueue, "x", "m0", "m1", "m2")
 	got := e.token.take(plainQueue, 2, "m0", "m1")
-	e.token.settle(plainQueue, got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter}, broker.DeadLettered)
+	e.token.settle(plainQueue, got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter}, model.DeadLettered)
 	e.audit()
-	e.token.settle(plainQueue, got[1].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, got[1].Token, release(nil), model.Released)
 	e.audit()
 	e.token.take(plainQueue, 9)
 	if _, err := e.h.Broker.Resubmit(e.ctx, plainQueue, 1); err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // poisonRules are about poison messages (PM), and queues that are off.
@@ -71,7 +72,7 @@ var poisonRules = []test{
 		for range 4 {
 			w.fail(w.one("Timer"))
 		}
-		w.want(broker.QueueTurned, failure(w.one("Timer")))
+		w.want(model.QueueTurned, failure(w.one("Timer")))
 	}},
 	{"at both limits at once a message becomes a dead letter and the queue stays on", tie},
 	{"one bad message in a unit of ten turns the queue OFF (PM-2)", oneBadOfTenOff},
@@ -93,11 +94,11 @@ func oneBadMessage(e *env) {
 	calls, lastGood := 0, ""
 	play := func() {
 		for {
-			r, err := e.h.Broker.OpenReader(e.ctx, workQueue, broker.ReaderOptions{Slots: 1, Limit: 1000})
+			r, err := e.h.Broker.OpenReader(e.ctx, workQueue, model.ReaderOptions{Slots: 1, Limit: 1000})
 			if errors.Is(err, broker.ErrQueueDisabled) {
 				return
 			}
-			w := &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, 1)}
+			w := &worker{e: e, r: r, top: 1, slots: make([][]*model.Unit, 1)}
 			us := w.settleTake().Units
 			if len(us) == 0 {
 				w.close()
@@ -139,12 +140,12 @@ func twoAtTheLimit(e *env) {
 		}
 	}
 	units := w.receive().Units
-	rep, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{failure(units[0]), failure(units[1])}})
+	rep, err := w.turn(model.TurnRequest{Settle: []model.Settlement{failure(units[0]), failure(units[1])}})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.equal("consequences", []broker.Consequence{rep.Results[0].Consequence, rep.Results[1].Consequence},
-		[]broker.Consequence{broker.QueueTurned, broker.RolledBack})
+	e.equal("consequences", []model.Consequence{rep.Results[0].Consequence, rep.Results[1].Consequence},
+		[]model.Consequence{model.QueueTurned, model.RolledBack})
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
 }
 
@@ -154,7 +155,7 @@ func noHandOverWhileOff(e *env) {
 	u := w.one("m0")
 	e.status(workQueue, broker.QueueOff)
 	rep := w.settleTake(commit(u)) // u was delivered before the queue went OFF, so it may commit
-	e.equal("consequence", rep.Results[0].Consequence, broker.Committed)
+	e.equal("consequence", rep.Results[0].Consequence, model.Committed)
 	e.equal("handed out while off", names(rep.Units), "[]")
 	e.equal("told", rep.Off, true)
 	e.equal("lock", e.snapshot(workQueue).Locks["s:a"].Holder, "")
@@ -167,8 +168,8 @@ func everyFailure(e *env) {
 	e.send(workQueue, "m")
 	w := e.open(workQueue, 1)
 	reasons := []string{
-		broker.ReasonHandlerError, broker.ReasonTrap, broker.ReasonStackOverflow, broker.ReasonDeadlineExceeded, broker.ReasonFuelExhausted,
-		broker.ReasonMemoryLimit, broker.ReasonOutputLimit, broker.ReasonEffectLimit, broker.ReasonHostCallLimit, broker.ReasonCapabilityDenied,
+		model.ReasonHandlerError, model.ReasonTrap, model.ReasonStackOverflow, model.ReasonDeadlineExceeded, model.ReasonFuelExhausted,
+		model.ReasonMemoryLimit, model.ReasonOutputLimit, model.ReasonEffectLimit, model.ReasonHostCallLimit, model.ReasonCapabilityDenied,
 	}
 	for i, reason := range reasons {
 		u := w.one("m")
@@ -176,7 +177,7 @@ func everyFailure(e *env) {
 		e.equal("counts before "+reason, []int{m.DeliveryCount, m.PoisonCount}, []int{i, i})
 		st := failure(u)
 		st.FailReason, st.FailText = reason, "so it was"
-		w.want(broker.RolledBack, st)
+		w.want(model.RolledBack, st)
 		rows, err := e.h.Broker.Peek(e.ctx, workQueue, 0, 1)
 		if err != nil || len(rows) != 1 {
 			e.t.Fatalf("peek: %v, %v", rows, err)
@@ -185,7 +186,7 @@ func everyFailure(e *env) {
 	}
 	n := len(reasons)
 	w.one("m") // and the host dies
-	e.advance(broker.DefaultLease + time.Second)
+	e.advance(model.DefaultLease + time.Second)
 	m := e.open(workQueue, 1).one("m").Messages[0]
 	e.equal("counts after a host's death", []int{m.DeliveryCount, m.PoisonCount}, []int{n + 1, n + 1})
 }
@@ -198,7 +199,7 @@ func fiveTimes(e *env) {
 		w.fail(w.one("m0"))
 	}
 	rep := w.settleTake(failure(w.one("m0")))
-	e.equal("consequence", rep.Results[0].Consequence, broker.QueueTurned)
+	e.equal("consequence", rep.Results[0].Consequence, model.QueueTurned)
 	e.equal("a sixth delivery", len(rep.Units), 0)
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
 	e.equal("still first", e.peek(workQueue), "[m0 m1]")
@@ -209,7 +210,7 @@ func sendsWhileOff(e *env) {
 	h := e.dialog.target("q")
 	e.equal("received", e.drainAll(workQueue), "[q]")
 	poison(e, "m")
-	_, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1})
+	_, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1})
 	e.wantErr("receive", err, broker.ErrQueueDisabled)
 	_, err = e.h.Broker.Send(e.ctx, workQueue, message("external"))
 	e.wantErr("external send", err, broker.ErrQueueDisabled)
@@ -232,7 +233,7 @@ func poison(e *env, id string) {
 	for range 4 {
 		w.fail(w.one(id))
 	}
-	w.want(broker.QueueTurned, failure(w.one(id)))
+	w.want(model.QueueTurned, failure(w.one(id)))
 	w.close()
 }
 
@@ -278,7 +279,7 @@ func tie(e *env) {
 	for range 4 {
 		w.fail(w.one("m"))
 	}
-	w.want(broker.DeadLettered, failure(w.one("m")))
+	w.want(model.DeadLettered, failure(w.one("m")))
 	e.equal("status", e.queue(workQueue).Status, broker.QueueActive)
 	e.equal("dead letters", len(e.dead(workQueue)), 1)
 }
@@ -356,7 +357,7 @@ func severalAtPoisonOne(e *env) {
 	e.equal("status after a unit of two", e.queue(workQueue).Status, broker.QueueActive)
 	e.equal("rollbacks", []int{e.stored(workQueue, "m0").PoisonCount, e.stored(workQueue, "m1").PoisonCount}, "[1 1]")
 	w.commit(w.one("m0"))
-	w.want(broker.QueueTurned, failure(w.one("m1")))
+	w.want(model.QueueTurned, failure(w.one("m1")))
 	e.equal("events", len(e.events(workQueue, "queue_disabled")), 1)
 }
 
@@ -371,5 +372,5 @@ func severalInQueueScope(e *env) {
 		w.fail(u)
 	}
 	e.equal("status after three units of two", e.queue(workQueue).Status, broker.QueueActive)
-	w.want(broker.QueueTurned, failure(w.receive().Units[0]))
+	w.want(model.QueueTurned, failure(w.receive().Units[0]))
 }

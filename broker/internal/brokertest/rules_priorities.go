@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // priorityRules are about priorities (PR).
@@ -70,7 +71,7 @@ func endedLiftsNobody(e *env) {
 		e.dialog.say(b, "b0")
 		e.open(homeQueue, 1).none() // moves them to the backlog
 		e.dialog.say(other, "o0")
-		w.commit(u, broker.Effect{Kind: broker.EffectEnd, Conversation: u.Messages[0].Conversation})
+		w.commit(u, model.Effect{Kind: model.EffectEnd, Conversation: u.Messages[0].Conversation})
 		e.equal("level 5 before level 2", w.drain(), "[o0 b0]")
 		e.drainAll(workQueue)
 	}
@@ -112,14 +113,14 @@ func bestWaiting(e *env) {
 	e.dialog.say(b, "b0")
 	w := e.open(homeQueue, 2)
 	for _, u := range w.receive().Units {
-		w.want(broker.Released, release(u))
+		w.want(model.Released, release(u))
 	}
 	w.close()
 	w = e.open(homeQueue, 1)
-	w.want(broker.Released, release(w.one("o0"))) // only level 2 waits in the shared group
-	e.dialog.sayTyped(a, noteType, "a0")          // and now level 9 does too
+	w.want(model.Released, release(w.one("o0"))) // only level 2 waits in the shared group
+	e.dialog.sayTyped(a, noteType, "a0")         // and now level 9 does too
 	w.commit(w.one("a0"))
-	w.want(broker.Released, release(w.one("o0"))) // with a0 committed, the shared group is back at level 2
+	w.want(model.Released, release(w.one("o0"))) // with a0 committed, the shared group is back at level 2
 	e.equal("then", w.drain(), "[o0 b0]")
 }
 
@@ -132,7 +133,7 @@ func bestWherever(e *env) {
 	rep := w.receive() // a reader holds both
 	e.equal("received", names(rep.Units), "[o0 b0]")
 	for _, u := range rep.Units {
-		w.want(broker.Released, release(u))
+		w.want(model.Released, release(u))
 	}
 	w.close()
 	e.dialog.sayTyped(a, noteType, "a0") // unread, and its group has a backlog of level 2
@@ -150,7 +151,7 @@ func topCutsAfterOrder(e *env) {
 	e.dialog.sayTyped(a, noteType, "a0")
 	e.dialog.sayTyped(a, noteType, "a1")
 	e.open(homeQueue, 1).none() // moves them to the backlog
-	w.want(broker.Released, release(u))
+	w.want(model.Released, release(u))
 	w.top = 2
 	u = w.one("a0", "a1")
 	w.commit(u)
@@ -165,7 +166,7 @@ func ageing(e *env) {
 	low := e.dialog.begin()
 	e.dialog.say(low, "low")
 	w := e.open(workQueue, 1)
-	w.want(broker.Released, release(w.one("low")))
+	w.want(model.Released, release(w.one("low")))
 	e.h.Advance(500 * time.Millisecond)
 	got := []string{}
 	for i := range 6 { // a message of a better level arrives every second

@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // propertyRules test typed properties and standard properties.
@@ -28,7 +29,7 @@ var propertyRules = []test{
 		for i, u := range units {
 			checkSaid(e, "peek", &peeked[i], &m)
 			checkSaid(e, "receive", &u.Messages[0], &m)
-			w.want(broker.DeadLettered, deadLetter(u))
+			w.want(model.DeadLettered, deadLetter(u))
 		}
 		for _, d := range e.dead(plainQueue) {
 			checkSaid(e, "dead letter", &d, &m)
@@ -40,11 +41,11 @@ var propertyRules = []test{
 			e.t.Fatal(err)
 		}
 		w := e.open(workQueue, 1)
-		w.want(broker.DeadLettered, deadLetter(w.one("m")))
+		w.want(model.DeadLettered, deadLetter(w.one("m")))
 		e.parking.resubmit(1)
 		back := w.one("m").Messages[0]
-		delete(back.Properties, broker.PropertyResubmitted)
-		delete(back.Properties, broker.PropertyResubmitCount)
+		delete(back.Properties, model.PropertyResubmitted)
+		delete(back.Properties, model.PropertyResubmitCount)
 		checkSaid(e, "resubmitted", &back, &m)
 	}},
 	{"properties keep their types on conversations, in transmission and until their time (RU-7)", propertiesElsewhere},
@@ -89,8 +90,8 @@ func propertiesElsewhere(e *env) {
 	c := e.dialog.begin()
 	e.send(homeQueue, "go")
 	h := e.open(homeQueue, 1)
-	h.commit(h.one("go"), broker.Effect{Kind: broker.EffectSend, Conversation: c, Message: m}, broker.Effect{Kind: broker.EffectSendTo, Queue: plainQueue, Message: m})
-	side, err := e.h.Broker.(broker.DialogInspector).InspectDialog(e.ctx, c, 5)
+	h.commit(h.one("go"), model.Effect{Kind: model.EffectSend, Conversation: c, Message: m}, model.Effect{Kind: model.EffectSendTo, Queue: plainQueue, Message: m})
+	side, err := e.h.Broker.(model.DialogInspector).InspectDialog(e.ctx, c, 5)
 	if err != nil || len(side) == 0 || len(side[0].Transit) != 1 {
 		e.t.Fatalf("in transmission: %+v, %v", side, err)
 	}

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // The broker's clock is far from this process's in these tests, so none passes if a wait mixes the two.
 
 // waited checks the queue waits of a unit's messages in whole hours, which leaves room for the test's own time. It returns the unit.
-func (e *env) waited(u *broker.Unit, hours ...int) *broker.Unit {
+func (e *env) waited(u *model.Unit, hours ...int) *model.Unit {
 	e.t.Helper()
 	var got []int
 	for i := range u.Messages {
@@ -26,7 +27,7 @@ func (e *env) waited(u *broker.Unit, hours ...int) *broker.Unit {
 }
 
 // deliverAfter lets time pass, and then delivers a message to a new reader, checks its wait and settles it.
-func (e *env) deliverAfter(pass time.Duration, id string, hours int, settlement func(*broker.Unit) broker.Settlement) {
+func (e *env) deliverAfter(pass time.Duration, id string, hours int, settlement func(*model.Unit) model.Settlement) {
 	e.t.Helper()
 	e.advance(pass)
 	w := e.open(plainQueue, 1)
@@ -34,8 +35,8 @@ func (e *env) deliverAfter(pass time.Duration, id string, hours int, settlement 
 	w.close()
 }
 
-func committed(u *broker.Unit) broker.Settlement  { return commit(u) }
-func backingOff(u *broker.Unit) broker.Settlement { return pause(u, 10*time.Hour) }
+func committed(u *model.Unit) model.Settlement  { return commit(u) }
+func backingOff(u *model.Unit) model.Settlement { return pause(u, 10*time.Hour) }
 
 func queueWaitOfABacklog(e *env) {
 	e.send(plainQueue, "a", "b")
@@ -48,7 +49,7 @@ func queueWaitOfABacklog(e *env) {
 	e.sendSession(plainQueue, "s", "d")
 	e.advance(time.Hour)
 	w := e.open(plainQueue, 1)
-	batch, err := w.turn(broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 2})
+	batch, err := w.turn(model.TurnRequest{Free: []int{0}, Empty: 1, Top: 2})
 	e.wantErr("a batch", err, nil)
 	w.commit(e.waited(batch.Units[0], 2, 1))
 	w.close()
@@ -80,7 +81,7 @@ func queueWaitAfterADelay(e *env) {
 
 func queueWaitOfRetries(e *env) {
 	e.send(plainQueue, "a")
-	e.deliverAfter(5*time.Hour, "a", 5, func(u *broker.Unit) broker.Settlement { return pause(u, 0) })
+	e.deliverAfter(5*time.Hour, "a", 5, func(u *model.Unit) model.Settlement { return pause(u, 0) })
 	e.deliverAfter(time.Hour, "a", 1, backingOff)
 	e.deliverAfter(12*time.Hour, "a", 2, release)
 	e.deliverAfter(time.Hour, "a", 3, committed)
@@ -102,11 +103,11 @@ func queueWaitUnderTokens(e *env) {
 	number := e.send(plainQueue, "a")[0]
 	e.advance(2 * time.Hour)
 	d := ts.take(plainQueue, 1, "a")[0]
-	ts.settle(plainQueue, d.Token, backingOff(e.waited(d.Unit, 2)), broker.RolledBack)
+	ts.settle(plainQueue, d.Token, backingOff(e.waited(d.Unit, 2)), model.RolledBack)
 	e.h.Advance(13 * time.Hour)
 	d = ts.take(plainQueue, 1, "a")[0]
-	ts.settle(plainQueue, d.Token, broker.Settlement{Unit: e.waited(d.Unit, 3), Verdict: broker.VerdictDefer}, broker.Deferred)
-	recalled, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Numbers: []int64{number}})
+	ts.settle(plainQueue, d.Token, model.Settlement{Unit: e.waited(d.Unit, 3), Verdict: model.VerdictDefer}, model.Deferred)
+	recalled, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Numbers: []int64{number}})
 	e.wantErr("the deferred message", err, nil)
 	e.waited(recalled[0].Unit, noWait)
 }
@@ -126,11 +127,11 @@ func queueWaitOfAJob(e *env) {
 func queueWaitOfManyRetries(e *env) {
 	const messages, together = 300, 50
 	e.send(plainQueue, numbered("m", messages)...)
-	settleAll := func(settlement func(*broker.Unit) broker.Settlement) {
+	settleAll := func(settlement func(*model.Unit) model.Settlement) {
 		w := e.open(plainQueue, 1)
 		defer w.close()
 		for range messages / together {
-			var req broker.TurnRequest
+			var req model.TurnRequest
 			for _, u := range w.window(0, together) {
 				req.Settle = append(req.Settle, settlement(u))
 			}
@@ -138,10 +139,10 @@ func queueWaitOfManyRetries(e *env) {
 			e.equal("settled", []any{len(req.Settle), err}, []any{together, nil})
 		}
 	}
-	settleAll(func(u *broker.Unit) broker.Settlement {
+	settleAll(func(u *model.Unit) model.Settlement {
 		return pause(u, 10*time.Hour-time.Duration(u.Messages[0].SequenceNumber)*time.Second)
 	})
 	e.advance(12 * time.Hour)
 	e.keep()
-	settleAll(func(u *broker.Unit) broker.Settlement { return commit(e.waited(u, 2)) })
+	settleAll(func(u *model.Unit) model.Settlement { return commit(e.waited(u, 2)) })
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // reasonRules are about the counts of dead letters by their reasons.
@@ -33,7 +34,7 @@ var reasonRules = []test{
 		e.equal("delete", e.h.Broker.DeleteMessage(e.ctx, path, 3), nil)
 		is("one deleted", "X 3 of 4. Z 1 of 1. Y|1 0 of 1. ")
 		for _, d := range e.token.take(path, 2, "b", "d") {
-			e.token.settle(path, d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}, broker.Committed)
+			e.token.settle(path, d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}, model.Committed)
 		}
 		is("two received", "X 1 of 4. Z 1 of 1. Y|1 0 of 1. ")
 		_, err = e.h.Broker.Purge(e.ctx, path)

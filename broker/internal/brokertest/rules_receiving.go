@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // receivingRules are about what a receive asks for, waits for and finds (RC).
@@ -44,7 +45,7 @@ func backlogs(e *env, n int) (targets []string) {
 	w := e.open(workQueue, n)
 	for _, u := range w.receive().Units {
 		targets = append(targets, u.Messages[0].Conversation)
-		w.want(broker.Released, release(u))
+		w.want(model.Released, release(u))
 	}
 	w.close()
 	e.equal("conversations", len(targets), n)
@@ -72,7 +73,7 @@ func expiredHide(e *env) {
 	e.send(plainQueue, "m")
 	w := e.open(plainQueue, 4)
 	for _, u := range w.receive().Units {
-		w.want(broker.Released, release(u)) // all now wait as released messages
+		w.want(model.Released, release(u)) // all now wait as released messages
 	}
 	e.advance(2 * time.Second)
 	w.close()
@@ -109,34 +110,34 @@ func unknownAndEmpty(e *env) {
 	e.dialog.say(c, "m")
 	h := e.dialog.target("m")
 	e.equal("drained", e.drainAll(workQueue), "[m]")
-	got, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
+	got, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Conversation: h})
 	e.equal("known and empty", []any{len(got), err}, "[0 <nil>]")
 	other := e.dialog.begin() // lives on another queue
 	for _, bad := range []string{other, h[:len(h)-1] + flip(h[len(h)-1]), "nonsense"} {
-		_, err = e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Conversation: bad})
+		_, err = e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Conversation: bad})
 		e.wantErr("receive on "+bad, err, broker.ErrUnknownConversation)
 	}
-	_, err = e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"})
+	_, err = e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Group: "6d0b9a2e-3f5c-4b60-9d1f-1c9b6f0a7e55"})
 	e.wantErr("receive of an unknown group", err, broker.ErrUnknownGroup)
-	_, err = e.h.Broker.Receive(e.ctx, "nowhere", broker.ReceiveOptions{Max: 1, Top: 1})
+	_, err = e.h.Broker.Receive(e.ctx, "nowhere", model.ReceiveOptions{Max: 1, Top: 1})
 	e.wantErr("receive from an unknown queue", err, broker.ErrUnknownEntity)
 }
 
 func waitFirst(e *env) {
 	began := time.Now()
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 500 * time.Millisecond})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1, Top: 1, Wait: 500 * time.Millisecond})
 	took := time.Since(began)
 	e.equal("empty", []any{len(got), err}, "[0 <nil>]")
 	if took < 500*time.Millisecond {
 		e.t.Fatalf("waited %v, want at least 500 ms", took)
 	}
 	type answer struct {
-		got []broker.Delivery
+		got []model.Delivery
 		err error
 	}
 	done := make(chan answer, 1)
 	go func() {
-		got, err := e.h.Peer.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 30 * time.Second})
+		got, err := e.h.Peer.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1, Top: 1, Wait: 30 * time.Second})
 		done <- answer{got, err}
 	}()
 	e.until("a waiting receiver sleeps", func() bool { return e.snapshot(plainQueue).Asleep })
@@ -154,7 +155,7 @@ func offEndsWait(e *env) {
 	ctx, cancel := context.WithCancel(e.ctx)
 	defer cancel()
 	go func() {
-		_, err := e.h.Peer.Receive(ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: 30 * time.Second})
+		_, err := e.h.Peer.Receive(ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1, Wait: 30 * time.Second})
 		done <- err
 	}()
 	e.until("a waiting receiver sleeps", func() bool { return e.snapshot(workQueue).Asleep })
@@ -165,7 +166,7 @@ func offEndsWait(e *env) {
 	case <-time.After(25 * time.Second):
 		e.t.Fatalf("the waiting receiver did not hear that the queue is off")
 	}
-	_, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 1})
+	_, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 1})
 	e.wantErr("receive from a queue that is off", err, broker.ErrQueueDisabled)
 }
 
@@ -179,15 +180,15 @@ func topOneGroup(e *env) {
 	w.top = 100
 	first := w.one("a0", "a1", "a2")
 	w.commit(first)
-	got, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 100})
+	got, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 100})
 	e.equal("the other group", []any{deliveryNames(got), err}, "[[b0 b1 b2] <nil>]")
 }
 
 func pickConversation(e *env) {
 	a, b := e.dialog.sharedGroup()
-	got, err := e.h.Broker.Receive(e.ctx, homeQueue, broker.ReceiveOptions{Max: 1, Top: 10, Conversation: b})
+	got, err := e.h.Broker.Receive(e.ctx, homeQueue, model.ReceiveOptions{Max: 1, Top: 10, Conversation: b})
 	e.equal("only that conversation", []any{deliveryNames(got), err}, "[[b0 b1] <nil>]")
-	other, err := e.h.Broker.Receive(e.ctx, homeQueue, broker.ReceiveOptions{Max: 1, Top: 10, Conversation: a})
+	other, err := e.h.Broker.Receive(e.ctx, homeQueue, model.ReceiveOptions{Max: 1, Top: 10, Conversation: a})
 	e.equal("its group is held", []any{len(other), err}, "[0 <nil>]")
 	for _, d := range got {
 		if _, err := e.h.Broker.Settle(e.ctx, homeQueue, d.Token, commit(d.Unit)); err != nil {

@@ -3,7 +3,7 @@ package brokertest
 import (
 	"fmt"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // depthRules check that the next message is found whatever waits before it (RC-2, RC-3, RC-5). They use about as many messages as one
@@ -42,7 +42,7 @@ func bestBehind(e *env, n int, order ...int) {
 	e.dialog.say(other, "o0")
 	v := e.open(homeQueue, 2)
 	for _, u := range v.receive().Units { // o0 goes to its backlog too, so the two groups wait on equal terms
-		v.want(broker.Released, release(u))
+		v.want(model.Released, release(u))
 	}
 	v.close()
 	for _, want := range []string{"a0", "o0", "b0", "b1"} { // levels 9, 5 and 2
@@ -53,20 +53,20 @@ func bestBehind(e *env, n int, order ...int) {
 // sayMany sends n messages on the conversation of handle, a target of workQueue.
 func sayMany(e *env, handle string, n int) {
 	e.t.Helper()
-	effects := make([]broker.Effect, n)
+	effects := make([]model.Effect, n)
 	for i, id := range numbered("b", n) {
-		effects[i] = broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: message(id)}
+		effects[i] = model.Effect{Kind: model.EffectSend, Conversation: handle, Message: message(id)}
 	}
 	do(e, workQueue, effects)
 }
 
 // fileBehind moves everything waiting on home into the backlog after u, which w holds, and then releases u.
-func (w *worker) fileBehind(u *broker.Unit) {
+func (w *worker) fileBehind(u *model.Unit) {
 	w.e.t.Helper()
 	v := w.e.open(homeQueue, 100)
 	v.none()
 	v.close()
-	w.want(broker.Released, release(u))
+	w.want(model.Released, release(u))
 }
 
 func ownBehind(e *env, n int) {
@@ -96,12 +96,12 @@ func chosenBehind(e *env, n int) {
 	e.dialog.sayTyped(a, noteType, "a1")
 	var got []string
 	for range 2 {
-		d, err := e.h.Broker.Receive(e.ctx, homeQueue, broker.ReceiveOptions{Max: 1, Conversation: e.dialog.endpoint(a).FarHandle})
+		d, err := e.h.Broker.Receive(e.ctx, homeQueue, model.ReceiveOptions{Max: 1, Conversation: e.dialog.endpoint(a).FarHandle})
 		if err != nil || len(d) != 1 {
 			e.t.Fatalf("received %d messages of the conversation, %v; want 1", len(d), err)
 		}
 		got = append(got, name(d[0].Unit.Messages[0]))
-		e.token.settle(homeQueue, d[0].Token, broker.Settlement{Unit: d[0].Unit}, broker.Committed)
+		e.token.settle(homeQueue, d[0].Token, model.Settlement{Unit: d[0].Unit}, model.Committed)
 	}
 	e.equal("received", got, "[a0 a1]")
 }

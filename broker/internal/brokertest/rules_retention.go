@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // retentionRules are about messages that are kept (RT).
@@ -62,8 +63,8 @@ var retentionRules = []test{
 		w.commit(w.one("m1"))
 		u := w.one("undo")
 		e.equal("kept", e.retention.rows(h), "[m0=0 m1=0 r0=3 undo=1]")
-		w.commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("undone")},
-			broker.Effect{Kind: broker.EffectEnd, Conversation: h})
+		w.commit(u, model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("undone")},
+			model.Effect{Kind: model.EffectEnd, Conversation: h})
 		e.equal("after END", e.queue(workQueue).Counts.Retained, 0)
 		e.equal("far side", e.drainAll(homeQueue), "[r0 undone EndDialog]")
 	}},
@@ -107,7 +108,7 @@ func keptIsNoBacklog(e *env) {
 	e.equal("counts", []int64{counts.Ready, counts.Total, counts.Retained}, "[0 0 3]")
 	e.equal("asleep", e.snapshot(workQueue).Asleep, true)
 	e.dialog.say(h, "r1") // the retained copy of r1 stays on this queue
-	got, err := e.h.Broker.Receive(e.ctx, workQueue, broker.ReceiveOptions{Max: 1, Top: 10, Conversation: h})
+	got, err := e.h.Broker.Receive(e.ctx, workQueue, model.ReceiveOptions{Max: 1, Top: 10, Conversation: h})
 	e.equal("received again", []any{len(got), err}, "[0 <nil>]")
 	e.equal("kept", e.queue(workQueue).Counts.Retained, 4)
 	e.equal("still asleep", e.snapshot(workQueue).Asleep, true)
@@ -117,17 +118,17 @@ func keptIsNoBacklog(e *env) {
 
 func keptRolledBack(e *env) {
 	c, h := e.retention.dialog()
-	send := broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("never")}
+	send := model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("never")}
 	w := e.open(workQueue, 1)
-	r := w.settle(commit(w.one("m1"), send, broker.Effect{Kind: broker.EffectEnd, Conversation: c}))
-	e.equal("consequence", r.Consequence, broker.Refused)
+	r := w.settle(commit(w.one("m1"), send, model.Effect{Kind: model.EffectEnd, Conversation: c}))
+	e.equal("consequence", r.Consequence, model.Refused)
 	e.equal("kept", e.retention.rows(h), "[m0=0 m1=1 r0=3]")
-	for want, st := range map[broker.Consequence]broker.Settlement{broker.RolledBack: failure(nil), broker.Released: release(nil)} {
-		st.Unit, st.Effects = w.one("m1"), []broker.Effect{send}
+	for want, st := range map[model.Consequence]model.Settlement{model.RolledBack: failure(nil), model.Released: release(nil)} {
+		st.Unit, st.Effects = w.one("m1"), []model.Effect{send}
 		w.want(want, st)
 		e.equal("kept", e.retention.rows(h), "[m0=0 m1=1 r0=3]")
 	}
-	w.want(broker.DeadLettered, broker.Settlement{Unit: w.one("m1"), Verdict: broker.VerdictDeadLetter, Reason: "bad"})
+	w.want(model.DeadLettered, model.Settlement{Unit: w.one("m1"), Verdict: model.VerdictDeadLetter, Reason: "bad"})
 	e.equal("kept", e.retention.rows(h), "[m0=0 r0=3]")
 	e.equal("count", e.queue(workQueue).Counts.Retained, 2)
 }
@@ -141,16 +142,16 @@ func keptBesideRefused(e *env) {
 	w := e.open(workQueue, 2)
 	units := w.receive().Units
 	e.equal("received", names(units), "[m1 n0]")
-	var settle []broker.Settlement
+	var settle []model.Settlement
 	for _, u := range units {
 		own := u.Messages[0].Conversation
-		st := commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: own, Message: message("r1")})
+		st := commit(u, model.Effect{Kind: model.EffectSend, Conversation: own, Message: message("r1")})
 		if own == h { // add an END of another queue's conversation, so that this commit is rejected
-			st.Effects = append(st.Effects, broker.Effect{Kind: broker.EffectEnd, Conversation: c})
+			st.Effects = append(st.Effects, model.Effect{Kind: model.EffectEnd, Conversation: c})
 		}
 		settle = append(settle, st)
 	}
-	if _, err := w.turn(broker.TurnRequest{Settle: settle}); err != nil {
+	if _, err := w.turn(model.TurnRequest{Settle: settle}); err != nil {
 		e.t.Fatal(err)
 	}
 	e.equal("of the refused one", e.retention.rows(h), "[m0=0 m1=1 r0=3]")
@@ -193,7 +194,7 @@ func keptInOrderAfterParking(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m1")
 	for range 2 {
-		w.want(broker.DeadLettered, deadLetter(u))
+		w.want(model.DeadLettered, deadLetter(u))
 		w.close()
 		e.advance(time.Hour)
 		e.parking.resubmit(e.dead(workQueue)[0].SequenceNumber)

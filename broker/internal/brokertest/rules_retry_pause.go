@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // retryPauseRules test the backoff after a failure: what waits, for how long, and what follows.
@@ -31,7 +32,7 @@ func pauseZero(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.Retry.Initial, q.Retry.Max = time.Minute, time.Minute })
 	e.send(plainQueue, "m")
 	w := e.open(plainQueue, 1)
-	w.want(broker.RolledBack, pause(w.one("m"), 0))
+	w.want(model.RolledBack, pause(w.one("m"), 0))
 	w.one("m")
 }
 
@@ -41,7 +42,7 @@ func endInPause(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
 	e.open(workQueue, 1).none() // moves m1 to the backlog
-	w.want(broker.RolledBack, pause(u, time.Minute))
+	w.want(model.RolledBack, pause(u, time.Minute))
 	e.dialog.end(u.Messages[0].Conversation, 0)
 	e.equal("counts", e.snapshot(workQueue).Counts, broker.Counts{})
 	e.advance(2 * time.Minute)
@@ -55,7 +56,7 @@ func pauseBehindEnded(e *env) {
 	a, b := e.dialog.sharedGroup()
 	w := e.open(homeQueue, 1)
 	w.top = 4
-	w.want(broker.RolledBack, pause(w.one("a0", "a1", "b0", "b1"), 3*time.Second))
+	w.want(model.RolledBack, pause(w.one("a0", "a1", "b0", "b1"), 3*time.Second))
 	e.dialog.end(a, 0)
 	e.advance(4 * time.Second)
 	e.snapshot(homeQueue)
@@ -67,11 +68,11 @@ func pausedGroupBlocks(e *env) {
 	e.sendSession(workQueue, "a", "m0", "m1")
 	w := e.open(workQueue, 1)
 	u := w.one("m0")
-	w.want(broker.RolledBack, pause(u, 2*time.Second))
+	w.want(model.RolledBack, pause(u, 2*time.Second))
 	w.none()
 	e.sendSession(workQueue, "a", "m2")
 	w.none()
-	e.equal("lock", e.snapshot(workQueue).Locks["s:a"], broker.Lock{BackingOff: true})
+	e.equal("lock", e.snapshot(workQueue).Locks["s:a"], model.Lock{BackingOff: true})
 	e.advance(1999 * time.Millisecond)
 	w.none()
 	e.advance(2 * time.Millisecond)
@@ -85,7 +86,7 @@ func timerInPause(e *env) {
 	u := w.one("m0")
 	w.commit(u, arm(u.Messages[0].Conversation, 2*time.Second))
 	e.dialog.say(c, "m1")
-	w.want(broker.RolledBack, pause(w.one("m1"), 3*time.Second))
+	w.want(model.RolledBack, pause(w.one("m1"), 3*time.Second))
 	e.dialog.say(c, "m2")
 	e.advance(2500 * time.Millisecond)
 	w.none() // the timer waits with its group, which is in a backoff
@@ -148,18 +149,18 @@ func sharedPause(e *env) {
 	})
 	e.sendSession(plainQueue, "x", "m0", "m1", "m2")
 	got := e.token.take(plainQueue, 2, "m0", "m1")
-	e.token.settle(plainQueue, got[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, got[0].Token, failure(nil), model.RolledBack)
 	e.audit()
 	e.advance(4 * time.Second)
-	e.token.settle(plainQueue, got[1].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, got[1].Token, commit(nil), model.Committed)
 	e.equal("it rests", e.snapshot(plainQueue).Locks["s:x"].BackingOff, true)
 	e.audit()
 	e.advance(5900 * time.Millisecond)
 	e.token.take(plainQueue, 9)
 	e.advance(100 * time.Millisecond)
 	again := e.token.take(plainQueue, 9, "m0", "m2")
-	e.token.settle(plainQueue, again[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, again[0].Token, failure(nil), model.RolledBack)
 	e.advance(11 * time.Second) // the pause is over before the last is settled
-	e.token.settle(plainQueue, again[1].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, again[1].Token, commit(nil), model.Committed)
 	e.token.take(plainQueue, 9, "m0")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // scheduleRules are about schedules.
@@ -20,8 +21,8 @@ var scheduleRules = []test{
 			e.equal("run", u.Messages[0].MessageID, e.schedule.planned(time.Duration(i+1)*time.Second))
 			if i == 0 {
 				st := failure(u)
-				st.FailReason, st.FailText = broker.ReasonTrap, "panic"
-				w.want(broker.RolledBack, st)
+				st.FailReason, st.FailText = model.ReasonTrap, "panic"
+				w.want(model.RolledBack, st)
 				u = w.receive().Units[0]
 			}
 			w.commit(u)
@@ -68,8 +69,8 @@ var scheduleRules = []test{
 			u := w.receive().Units[0]
 			h := u.Messages[0].Conversation
 			handles = append(handles, h)
-			w.commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("to nobody")},
-				broker.Effect{Kind: broker.EffectEnd, Conversation: h})
+			w.commit(u, model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("to nobody")},
+				model.Effect{Kind: model.EffectEnd, Conversation: h})
 			w.close()
 		}
 		e.equal("dialogs", handles[0] != handles[1] && handles[1] != handles[2] && handles[0] != handles[2], true)
@@ -110,7 +111,7 @@ func severalHosts(e *env) {
 		u := w.receive().Units[0]
 		got = append(got, u.Messages[0].MessageID)
 		if i == 1 { // the second run is dead-lettered
-			w.want(broker.DeadLettered, failure(u))
+			w.want(model.DeadLettered, failure(u))
 			continue
 		}
 		w.commit(u)

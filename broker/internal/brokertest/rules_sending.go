@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // sendingRules are about sending on dialogs and to queues (SN).
@@ -40,9 +41,9 @@ var sendingRules = []test{
 				w.commit(u)
 				continue
 			}
-			r := w.settle(commit(u, broker.Effect{Kind: broker.EffectSend, Conversation: target, Message: message("one")},
-				broker.Effect{Kind: broker.EffectSend, Conversation: bad, Message: message("two")}))
-			e.equal("consequence", r.Consequence, broker.Refused)
+			r := w.settle(commit(u, model.Effect{Kind: model.EffectSend, Conversation: target, Message: message("one")},
+				model.Effect{Kind: model.EffectSend, Conversation: bad, Message: message("two")}))
+			e.equal("consequence", r.Consequence, model.Refused)
 			e.wantErr("send on an ended conversation", r.Err, broker.ErrUnknownConversation)
 		}
 		e.equal("home", e.drainAll(homeQueue), "[EndDialog]")
@@ -110,14 +111,14 @@ func noGap(e *env) {
 	e.dialog.say(c, "q")
 	h := e.dialog.target("q")
 	w := e.open(workQueue, 1)
-	reply := func(id string) broker.Effect {
-		return broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message(id)}
+	reply := func(id string) model.Effect {
+		return model.Effect{Kind: model.EffectSend, Conversation: h, Message: message(id)}
 	}
 	w.commit(w.one("q"), reply("r0"))
 	e.dialog.say(c, "q1")
 	u := w.one("q1")
-	r := w.settle(commit(u, reply("never"), broker.Effect{Kind: broker.EffectEnd, Conversation: c[:len(c)-1] + flip(c[len(c)-1])}))
-	e.equal("consequence", r.Consequence, broker.Refused)
+	r := w.settle(commit(u, reply("never"), model.Effect{Kind: model.EffectEnd, Conversation: c[:len(c)-1] + flip(c[len(c)-1])}))
+	e.equal("consequence", r.Consequence, model.Refused)
 	w.commit(w.one("q1"), reply("r1"))
 	v := e.open(homeQueue, 1)
 	for i, id := range numbered("r", 2) {
@@ -135,11 +136,11 @@ func batchCreates(e *env) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	effects := []broker.Effect{{Kind: broker.EffectBegin, Conversation: h, From: homeSvc, To: workSvc}}
+	effects := []model.Effect{{Kind: model.EffectBegin, Conversation: h, From: homeSvc, To: workSvc}}
 	for _, id := range numbered("m", 5) {
-		effects = append(effects, broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message(id)})
+		effects = append(effects, model.Effect{Kind: model.EffectSend, Conversation: h, Message: message(id)})
 	}
-	w.commit(w.one("p"), append(effects, broker.Effect{Kind: broker.EffectEnd, Conversation: h})...)
+	w.commit(w.one("p"), append(effects, model.Effect{Kind: model.EffectEnd, Conversation: h})...)
 	e.equal("arrived", e.drainAll(workQueue), "[m0 m1 m2 m3 m4 EndDialog]")
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // serviceBusRules follow a message through several subjects: what it keeps on its way, and how it is counted and shown.
@@ -66,21 +67,21 @@ func keepsNumber(e *env) {
 	e.advance(time.Second)
 	d := e.token.take(plainQueue, 1, "m")[0]
 	e.equal("nothing is taken ahead", e.queue(plainQueue).Counts.Locked, 1)
-	e.token.settle(plainQueue, d.Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, d.Token, failure(nil), model.RolledBack)
 	e.token.take(plainQueue, 1, "m")
 	e.equal("while its lock lasts", e.stored(plainQueue, "m").DeliveryCount, 1)
 	e.advance(10 * time.Minute)
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, deadLetter(nil), broker.DeadLettered)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, deadLetter(nil), model.DeadLettered)
 	m := e.dead(plainQueue)[0]
 	e.equal("number, time and count", []any{m.SequenceNumber, m.EnqueuedAt.Sub(at), m.DeliveryCount}, "[1 0s 2]")
 	e.equal("what nobody asked for", e.stored(plainQueue, "behind").DeliveryCount, 0)
 }
 
 func waitsForOne(e *env) {
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 9, Top: 1, Wait: 10 * time.Millisecond})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 9, Top: 1, Wait: 10 * time.Millisecond})
 	e.equal("empty", []any{len(got), err}, "[0 <nil>]")
 	e.send(plainQueue, "m")
-	got, err = e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 9, Top: 1, Wait: 2 * testLimit})
+	got, err = e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 9, Top: 1, Wait: 2 * testLimit})
 	e.equal("one of nine", []any{len(got), err, e.ctx.Err()}, "[1 <nil> <nil>]")
 }
 
@@ -90,14 +91,14 @@ func forwardedAnew(e *env) {
 	e.alter(sinkQueue, func(q *broker.QueueSettings) { q.DefaultTTL = 2 * time.Hour })
 	e.sendTo(plainQueue, broker.Outgoing{MessageID: "short", Body: []byte("short"), TTL: time.Hour})
 	e.sendTo(plainQueue, broker.Outgoing{MessageID: "long", Body: []byte("long"), TTL: 9 * time.Hour})
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "short")[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "short")[0].Token, failure(nil), model.RolledBack)
 	e.advance(30 * time.Minute)
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.ForwardTo = sinkQueue })
 	now := e.queue(plainQueue).At
 	e.forwarded(plainQueue)
 	m := e.stored(sinkQueue, "short")
 	e.equal("there", []any{
-		m.SequenceNumber, m.Properties[broker.PropertyEnqueuedNumber], m.DeliveryCount, m.EnqueuedAt.Before(now), m.ExpiresAt.Sub(m.EnqueuedAt),
+		m.SequenceNumber, m.Properties[model.PropertyEnqueuedNumber], m.DeliveryCount, m.EnqueuedAt.Before(now), m.ExpiresAt.Sub(m.EnqueuedAt),
 	}, "[2 1 0 false 1h0m0s]")
 	e.advance(100 * time.Minute)
 	e.equal("by its own time", e.peek(sinkQueue), "[long]")
@@ -125,13 +126,13 @@ func allInScope(e *env) {
 	e.sendSession(plainQueue, "s", "done", "dead", "aside")
 	w := e.open(plainQueue, 1)
 	w.top = 3
-	effects := []broker.Effect{sendTo(plainQueue, "sent"), bury(1, "Bad"), {Kind: broker.EffectDefer, Index: 2}}
+	effects := []model.Effect{sendTo(plainQueue, "sent"), bury(1, "Bad"), {Kind: model.EffectDefer, Index: 2}}
 	w.commit(w.one("done", "dead", "aside"), effects...)
 	e.equal("all", e.queue(plainQueue).Counts, broker.Counts{Ready: 1, Deferred: 1, DeadLetter: 1, Total: 3})
 	w.commit(w.one("sent"))
 	e.sendSession(plainQueue, "t", "a", "b", "c")
-	effects = append(effects, broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"})
-	w.want(broker.Refused, commit(w.one("a", "b", "c"), effects...))
+	effects = append(effects, model.Effect{Kind: model.EffectCancelTimer, Conversation: "00000002-0000-8000-8000-00000000beef"})
+	w.want(model.Refused, commit(w.one("a", "b", "c"), effects...))
 	c := e.queue(plainQueue).Counts
 	e.equal("none", []int64{c.Deferred, c.DeadLetter, c.Total}, "[1 1 5]")
 }
@@ -140,7 +141,7 @@ func allInScope(e *env) {
 func sessionLock(e *env) {
 	e.alter(plainQueue, func(q *broker.QueueSettings) { q.LockDuration, q.MaxDelivery = time.Minute, 2 })
 	e.sendSession(plainQueue, "s", "m", "next")
-	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, e.token.take(plainQueue, 1, "m")[0].Token, release(nil), model.Released)
 	d := e.token.take(plainQueue, 1, "m")[0]
 	e.equal("given back", d.Unit.Messages[0].DeliveryCount, 0)
 	e.advance(40 * time.Second)
@@ -152,7 +153,7 @@ func sessionLock(e *env) {
 	e.token.lost("a lock that has ended", plainQueue, d.Token)
 	d = e.token.take(plainQueue, 1, "m")[0]
 	e.equal("ended", d.Unit.Messages[0].DeliveryCount, 1)
-	e.token.settle(plainQueue, d.Token, failure(nil), broker.DeadLettered)
+	e.token.settle(plainQueue, d.Token, failure(nil), model.DeadLettered)
 	_, err = e.h.Broker.Resubmit(e.ctx, plainQueue, 1)
 	e.must(err)
 	e.equal("it goes on, and the place is lost", e.drainAll(plainQueue), "[next m]")

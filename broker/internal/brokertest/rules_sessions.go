@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // sessionRules test receiving from sessions, and queues that require them.
@@ -66,18 +67,18 @@ func sessionNeeded(e *env) {
 func sessionAsked(e *env) {
 	e.sessionQueue()
 	e.sendSession(sessionQueue, "a", "m0", "m1")
-	_, err := e.h.Broker.Receive(e.ctx, sessionQueue, broker.ReceiveOptions{})
+	_, err := e.h.Broker.Receive(e.ctx, sessionQueue, model.ReceiveOptions{})
 	e.wantErr("receive", err, broker.ErrNoSession)
-	got := e.ofSession(sessionQueue, "[m0]", broker.ReceiveOptions{Session: "a"})
-	e.token.settle(sessionQueue, got[0].Token, broker.Settlement{Verdict: broker.VerdictDeadLetter}, broker.DeadLettered)
+	got := e.ofSession(sessionQueue, "[m0]", model.ReceiveOptions{Session: "a"})
+	e.token.settle(sessionQueue, got[0].Token, model.Settlement{Verdict: model.VerdictDeadLetter}, model.DeadLettered)
 	path := broker.FormatDeadLetterPath(sessionQueue)
-	_, err = e.h.Broker.Receive(e.ctx, path, broker.ReceiveOptions{Session: "a"})
+	_, err = e.h.Broker.Receive(e.ctx, path, model.ReceiveOptions{Session: "a"})
 	e.wantErr("a session of a dead-letter queue", err, broker.ErrInvalid)
 	e.equal("a dead letter keeps its session", e.token.take(path, 1, "m0")[0].Unit.Messages[0].SessionID, "a")
 }
 
 // ofSession receives with opt, and asserts that it got ids.
-func (e *env) ofSession(queue, ids string, opt broker.ReceiveOptions) []broker.Delivery {
+func (e *env) ofSession(queue, ids string, opt model.ReceiveOptions) []model.Delivery {
 	e.t.Helper()
 	got, err := e.h.Broker.Receive(e.ctx, queue, opt)
 	e.equal("received", []any{deliveryNames(got), err}, fmt.Sprintf("[%s <nil>]", ids))
@@ -88,18 +89,18 @@ func sessionChosen(e *env) {
 	e.send(plainQueue, "plain")
 	e.sendSession(plainQueue, "a", "a0", "a1", "a2")
 	e.sendSession(plainQueue, "b", "b0", "b1")
-	next := broker.ReceiveOptions{NextSession: true, Max: 9, Top: 2}
+	next := model.ReceiveOptions{NextSession: true, Max: 9, Top: 2}
 	a := e.ofSession(plainQueue, "[a0 a1]", next)
-	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "a"}) // session a is locked
-	b := e.ofSession(plainQueue, "[b0]", broker.ReceiveOptions{Session: "b"})
+	e.ofSession(plainQueue, "[]", model.ReceiveOptions{Session: "a"}) // session a is locked
+	b := e.ofSession(plainQueue, "[b0]", model.ReceiveOptions{Session: "b"})
 	e.ofSession(plainQueue, "[]", next)
-	e.ofSession(plainQueue, "[]", broker.ReceiveOptions{Session: "never was"})
+	e.ofSession(plainQueue, "[]", model.ReceiveOptions{Session: "never was"})
 	for _, d := range append(a, b...) {
-		e.token.settle(plainQueue, d.Token, commit(d.Unit), broker.Committed)
+		e.token.settle(plainQueue, d.Token, commit(d.Unit), model.Committed)
 	}
-	e.ofSession(plainQueue, "[b1]", broker.ReceiveOptions{Session: "b", Wait: time.Minute})
+	e.ofSession(plainQueue, "[b1]", model.ReceiveOptions{Session: "b", Wait: time.Minute})
 	e.ofSession(plainQueue, "[a2]", next)
-	for _, opt := range []broker.ReceiveOptions{{Session: "a", NextSession: true}, {Session: "a", Group: "g"}} {
+	for _, opt := range []model.ReceiveOptions{{Session: "a", NextSession: true}, {Session: "a", Group: "g"}} {
 		_, err := e.h.Broker.Receive(e.ctx, plainQueue, opt)
 		e.wantErr("two at once", err, broker.ErrInvalid)
 	}
@@ -112,7 +113,7 @@ func sessionsListed(e *env) {
 	e.sendSession(plainQueue, "b&|", "b0")
 	e.token.putSession(plainQueue, "b&|", broker.GroupState{"k": []byte("v")})
 	e.token.putSession(plainQueue, "empty", broker.GroupState{"k": []byte("v"), "l": {}})
-	e.ofSession(plainQueue, "[a0]", broker.ReceiveOptions{Session: "a"})
+	e.ofSession(plainQueue, "[a0]", model.ReceiveOptions{Session: "a"})
 	all, err := e.h.Broker.Sessions(e.ctx, plainQueue)
 	if err != nil {
 		e.t.Fatal(err)
@@ -139,7 +140,7 @@ func sessionState(e *env) {
 	u := w.one("a0")
 	e.equal("a handler has it", u.State, "map[b&:[255 0] k:[118]]")
 	e.wantErr("while a handler has it", e.h.Broker.SetSessionState(e.ctx, plainQueue, "a", broker.GroupState{"k": nil}), broker.ErrGroupLocked)
-	w.commit(u, broker.Effect{Kind: broker.EffectPutState, Key: "k", Value: []byte("new")})
+	w.commit(u, model.Effect{Kind: model.EffectPutState, Key: "k", Value: []byte("new")})
 	state, err := e.h.Broker.SessionState(e.ctx, plainQueue, "a")
 	e.equal("read", []any{string(state["k"]), len(state), err}, "[new 2 <nil>]")
 	e.token.putSession(plainQueue, "a", broker.GroupState{"k": nil, "b&": nil})
@@ -158,13 +159,13 @@ func dialogState(e *env) {
 	u := w.one("m0")
 	h := u.Messages[0].Conversation
 	look := func() string {
-		state, err := e.h.Broker.(broker.DialogInspector).DialogState(e.ctx, h)
+		state, err := e.h.Broker.(model.DialogInspector).DialogState(e.ctx, h)
 		return fmt.Sprintf("%d %q %v", len(state), state["k&"], errors.Is(err, broker.ErrUnknownConversation))
 	}
 	e.equal("before", look(), `0 "" false`)
-	w.commit(u, broker.Effect{Kind: broker.EffectPutState, Key: "k&", Value: []byte("v")})
+	w.commit(u, model.Effect{Kind: model.EffectPutState, Key: "k&", Value: []byte("v")})
 	e.equal("after", look(), `1 "v" false`)
-	w.commit(w.one("m1"), broker.Effect{Kind: broker.EffectEnd, Conversation: h})
+	w.commit(w.one("m1"), model.Effect{Kind: model.EffectEnd, Conversation: h})
 	e.equal("of a conversation that has ended", look(), `0 "" true`)
 }
 
@@ -172,7 +173,7 @@ func commitDead(e *env) {
 	e.token.putSession(plainQueue, "a", broker.GroupState{"k&": []byte("1"), "b": {0xff}, "": {}})
 	e.sendSession(plainQueue, "a", "a0", "a1")
 	w := e.open(plainQueue, 1)
-	w.want(broker.DeadLettered, deadLetter(w.one("a0")))
+	w.want(model.DeadLettered, deadLetter(w.one("a0")))
 	dead, err := e.h.Broker.List(e.ctx, plainQueue, 0, 1)
 	if err != nil || len(dead) != 1 {
 		e.t.Fatalf("dead letters: %v, %v", dead, err)
@@ -181,14 +182,14 @@ func commitDead(e *env) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	effects := []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: broker.Outgoing{Body: []byte("done")}},
-		{Kind: broker.EffectPutState, Key: "k&", Value: []byte("2")},
+	effects := []model.Effect{
+		{Kind: model.EffectSendTo, Queue: sinkQueue, Message: broker.Outgoing{Body: []byte("done")}},
+		{Kind: model.EffectPutState, Key: "k&", Value: []byte("2")},
 	}
 	commit := func() error { return e.h.Broker.CommitDead(e.ctx, plainQueue, &dead[0], state, effects) }
 	u := w.one("a1")
 	e.wantErr("while a handler has the session", commit(), broker.ErrGroupLocked)
-	w.commit(u, broker.Effect{Kind: broker.EffectPutState, Key: "new", Value: []byte("3")})
+	w.commit(u, model.Effect{Kind: model.EffectPutState, Key: "new", Value: []byte("3")})
 	e.wantErr("when the state is another one", commit(), broker.ErrGroupLocked)
 	e.equal("nothing was sent", e.queue(sinkQueue).Counts.Total, 0)
 	state["new"] = []byte("3")

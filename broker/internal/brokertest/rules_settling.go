@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // settlingRules are about how a unit ends: once, as a whole, and in order.
@@ -36,9 +37,9 @@ func orderAfterFailure(e *env) {
 	fail := func() {
 		for _, u := range w.receive().Units {
 			if name(u.Messages[0]) == "m0" {
-				w.want(broker.RolledBack, pause(u, time.Second))
+				w.want(model.RolledBack, pause(u, time.Second))
 			} else {
-				w.want(broker.Released, release(u))
+				w.want(model.Released, release(u))
 			}
 		}
 	}
@@ -73,8 +74,8 @@ func lostRefusal(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m")
 	e.h.LoseReply(0, 1)
-	r := w.settle(commit(u, sendTo(sinkQueue, "out"), broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message("x")}))
-	if r.Consequence == broker.Committed {
+	r := w.settle(commit(u, sendTo(sinkQueue, "out"), model.Effect{Kind: model.EffectSend, Conversation: h, Message: message("x")}))
+	if r.Consequence == model.Committed {
 		e.t.Errorf("a refused commit was reported as committed")
 	}
 	e.equal("sent", e.drainAll(sinkQueue), "[]")
@@ -92,18 +93,18 @@ func refusedLeavesNoTrace(e *env) {
 	e.send(workQueue, "p0", "p1")
 	w := e.open(workQueue, 2)
 	units := w.receive().Units
-	say := func(h, id string) broker.Effect {
-		return broker.Effect{Kind: broker.EffectSend, Conversation: h, Message: message(id)}
+	say := func(h, id string) model.Effect {
+		return model.Effect{Kind: model.EffectSend, Conversation: h, Message: message(id)}
 	}
-	rep, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{
-		commit(units[0], broker.Effect{Kind: broker.EffectEnd, Conversation: h}, say(gone, "never")),
+	rep, err := w.turn(model.TurnRequest{Settle: []model.Settlement{
+		commit(units[0], model.Effect{Kind: model.EffectEnd, Conversation: h}, say(gone, "never")),
 		commit(units[1], say(h, "r")),
 	}})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.equal("consequences", []broker.Consequence{rep.Results[0].Consequence, rep.Results[1].Consequence},
-		[]broker.Consequence{broker.Refused, broker.Committed})
+	e.equal("consequences", []model.Consequence{rep.Results[0].Consequence, rep.Results[1].Consequence},
+		[]model.Consequence{model.Refused, model.Committed})
 	e.equal("state", e.dialog.endpoint(h).State, broker.StateConversing)
 	e.equal("counts of the other unit", e.snapshot(workQueue).Attempts, 1)
 }
@@ -117,7 +118,7 @@ func lostTurnReply(e *env) {
 		e.equal("counts after a lost reply", []int{u.Messages[0].PoisonCount, u.Messages[0].DeliveryCount}, "[0 0]")
 		e.snapshot(workQueue)
 		e.h.LoseReply(0, lost)
-		w.commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: message("out")})
+		w.commit(u, model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: message("out")})
 		e.equal("sent on", len(e.snapshot(sinkQueue).Messages), lost)
 		e.equal("left", len(e.snapshot(workQueue).Messages), 0)
 		w.close()
@@ -130,8 +131,8 @@ func settlesForNobody(e *env) {
 	u := w.one("m0")
 	ctx, cancel := context.WithCancel(e.ctx)
 	cancel()
-	rep, err := w.r.Turn(ctx, broker.TurnRequest{Settle: []broker.Settlement{commit(u)}, Free: []int{0}, Top: 1})
-	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != broker.Committed || len(rep.Units) > 0 {
+	rep, err := w.r.Turn(ctx, model.TurnRequest{Settle: []model.Settlement{commit(u)}, Free: []int{0}, Top: 1})
+	if err != nil || len(rep.Results) != 1 || rep.Results[0].Consequence != model.Committed || len(rep.Units) > 0 {
 		e.t.Fatalf("the turn ended with %+v, %v", rep, err)
 	}
 	w.slots[0] = nil
@@ -144,11 +145,11 @@ func lostHandOver(e *env) {
 	u := w.one("m0")
 	e.h.LoseReply(0, 1)
 	rep := w.settleTake(commit(u))
-	e.equal("consequence", rep.Results[0].Consequence, broker.Committed)
+	e.equal("consequence", rep.Results[0].Consequence, model.Committed)
 	e.equal("handed over", names(rep.Units), "[m1]")
 	e.h.LoseCall(0, 1)
 	rep = w.settleTake(commit(rep.Units[0]))
-	e.equal("consequence of a call that was lost", rep.Results[0].Consequence, broker.Committed)
+	e.equal("consequence of a call that was lost", rep.Results[0].Consequence, model.Committed)
 	e.equal("handed over", names(rep.Units), "[m2]")
 	e.snapshot(workQueue)
 	w.commit(rep.Units[0])
@@ -173,9 +174,9 @@ func attemptsForgotten(e *env) {
 	e.equal("records", e.snapshot(plainQueue).Attempts, 2)
 	for _, u := range v.receive().Units {
 		if name(u.Messages[0]) == "d" {
-			v.want(broker.DeadLettered, broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: "Bad"})
+			v.want(model.DeadLettered, model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, Reason: "Bad"})
 		} else {
-			v.want(broker.Released, release(u))
+			v.want(model.Released, release(u))
 		}
 	}
 	e.equal("records after the dead letter", e.snapshot(plainQueue).Attempts, 1)
@@ -189,7 +190,7 @@ func lateCommit(e *env) {
 	w := e.open(workQueue, 1)
 	u := w.one("m")
 	deliver := e.h.HoldCall(0)
-	w.commit(u, broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: message("out")})
+	w.commit(u, model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: message("out")})
 	e.equal("the first call was held", deliver(), true)
 	e.equal("copies", len(e.snapshot(sinkQueue).Messages), 1)
 	e.equal("left", len(e.snapshot(workQueue).Messages), 0)
@@ -245,7 +246,7 @@ func aloneUntilSettled(e *env) {
 	w := e.open(workQueue, 1)
 	w.top = 4
 	w.fail(w.one("m0", "m1"))
-	w.want(broker.Released, release(w.one("m0")))
+	w.want(model.Released, release(w.one("m0")))
 	e.status(workQueue, broker.QueueOff)
 	e.status(workQueue, broker.QueueActive)   // rollbacks count from 0 again, the failed delivery is remembered
 	e.sendSession(workQueue, "a", "m2", "m3") // these would join the unit if m0 did not have to be delivered alone
@@ -254,7 +255,7 @@ func aloneUntilSettled(e *env) {
 	w.close()
 	w = e.open(workQueue, 1)
 	w.top = 4
-	w.want(broker.DeadLettered, deadLetter(w.one("m0")))
+	w.want(model.DeadLettered, deadLetter(w.one("m0")))
 	rep := w.settleTake(commit(w.one("m1"))) // delivers the waiting messages
 	e.equal("what never failed", names(rep.Units), "[m2+m3]")
 	w.commit(rep.Units[0])

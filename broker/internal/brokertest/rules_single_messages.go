@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // singleMessageRules are about an operator who takes one message out of its queue.
@@ -56,11 +57,11 @@ func heldStays(e *env) {
 	for i, who := range []string{"receiver ", "host "} {
 		err := e.h.Broker.DeleteMessage(e.ctx, plainQueue, seqs[i])
 		e.wantErr("delete", err, broker.ErrMessageHeld)
-		until := e.snapshot(plainQueue).Now.Add([]time.Duration{tokenLock, broker.DefaultLease}[i]).UTC().Format(time.DateTime)
+		until := e.snapshot(plainQueue).Now.Add([]time.Duration{tokenLock, model.DefaultLease}[i]).UTC().Format(time.DateTime)
 		e.equal(fmt.Sprintf("%v says who and until when", err), []bool{contains(err.Error(), who), contains(err.Error(), until)}, "[true true]")
 		e.wantErr("dead-letter", e.h.Broker.DeadLetterMessage(e.ctx, plainQueue, seqs[i], "", ""), broker.ErrMessageHeld)
 	}
-	e.token.settle(plainQueue, got[0].Token, commit(got[0].Unit), broker.Committed)
+	e.token.settle(plainQueue, got[0].Token, commit(got[0].Unit), model.Committed)
 	w.commit(u)
 	e.wantErr("what is gone", e.h.Broker.DeleteMessage(e.ctx, plainQueue, seqs[0]), broker.ErrUnknownMessage)
 	e.wantErr("of no queue", e.h.Broker.DeleteMessage(e.ctx, "nowhere", 1), broker.ErrUnknownEntity)

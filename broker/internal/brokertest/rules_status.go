@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // statusRules test the queue status set in config files (ES).
@@ -15,7 +16,7 @@ var statusRules = []test{
 			e.say(st)
 			_, err := e.h.Broker.Send(e.ctx, plainQueue, message("n"))
 			e.equal(fmt.Sprint("send while it is ", st), err == nil, st.CanSend())
-			_, err = e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1})
+			_, err = e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1})
 			e.equal(fmt.Sprint("receive while it is ", st), err == nil, st.CanReceive())
 			e.equal("kept", len(e.snapshot(plainQueue).Messages) > 0, true)
 			if _, err := e.h.Broker.Purge(e.ctx, plainQueue); err != nil {
@@ -64,12 +65,12 @@ var statusRules = []test{
 		e.died("a", "b", "c", "d")
 		for _, st := range []broker.QueueStatus{broker.QueueReceiveDisabled, broker.QueueOff, broker.QueueSendDisabled, broker.QueueActive} {
 			e.status(plainQueue, broker.QueueDisabled)
-			_, err := e.h.Broker.Receive(e.ctx, deadPath, broker.ReceiveOptions{Max: 1})
+			_, err := e.h.Broker.Receive(e.ctx, deadPath, model.ReceiveOptions{Max: 1})
 			e.wantErr("receive", err, broker.ErrQueueDisabled)
-			_, err = e.h.Broker.OpenReader(e.ctx, deadPath, broker.ReaderOptions{Slots: 1})
+			_, err = e.h.Broker.OpenReader(e.ctx, deadPath, model.ReaderOptions{Slots: 1})
 			e.wantErr("open a reader", err, broker.ErrQueueDisabled)
 			e.status(plainQueue, st)
-			got, err := e.h.Broker.Receive(e.ctx, deadPath, broker.ReceiveOptions{Max: 1})
+			got, err := e.h.Broker.Receive(e.ctx, deadPath, model.ReceiveOptions{Max: 1})
 			e.equal("received while it is "+string(st), []any{len(got), err}, "[1 <nil>]")
 		}
 	}},
@@ -77,7 +78,7 @@ var statusRules = []test{
 		e.send(plainQueue, "m")
 		d := e.token.take(plainQueue, 1, "m")[0]
 		e.say(broker.QueueDisabled)
-		e.token.settle(plainQueue, d.Token, broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}, broker.Committed)
+		e.token.settle(plainQueue, d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}, model.Committed)
 		e.audit()
 	}},
 }

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // storeLimitRules need a store that can run out of memory or of connections.
@@ -20,7 +21,7 @@ func fullStore(e *env) {
 	e.h.Full(true)
 	_, err := e.h.Broker.Send(e.ctx, plainQueue, message("refused"))
 	e.wantErr("send to a full store", err, broker.ErrQuota)
-	w.want(broker.DeadLettered, failure(u))
+	w.want(model.DeadLettered, failure(u))
 	e.h.Full(false)
 	e.equal("dead letters", len(e.dead(plainQueue)), 1)
 	e.equal("left", e.queue(plainQueue).Counts.Ready, 0)
@@ -37,7 +38,7 @@ func starvedPool(e *env) {
 	var returned atomic.Int64
 	for range 8 {
 		go func() {
-			_, _ = b.Receive(e.ctx, sinkQueue, broker.ReceiveOptions{Max: 1, Top: 1, Wait: testLimit})
+			_, _ = b.Receive(e.ctx, sinkQueue, model.ReceiveOptions{Max: 1, Top: 1, Wait: testLimit})
 			returned.Add(1)
 		}()
 	}

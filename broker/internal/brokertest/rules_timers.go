@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // timerRules are about conversation timers (TM).
@@ -203,10 +204,10 @@ func overdueTimer(e *env) {
 func timerRolledBack(e *env) {
 	c, h := e.dialog.timerScene()
 	due := e.dialog.endpoint(h).TimerDue
-	for _, eff := range []broker.Effect{
+	for _, eff := range []model.Effect{
 		arm(h, time.Hour),
-		{Kind: broker.EffectCancelTimer, Conversation: h},
-		{Kind: broker.EffectTimer, Conversation: h, Cron: "* * * * * *"},
+		{Kind: model.EffectCancelTimer, Conversation: h},
+		{Kind: model.EffectTimer, Conversation: h, Cron: "* * * * * *"},
 	} {
 		e.dialog.say(c, "m")
 		w := e.open(workQueue, 1)
@@ -215,11 +216,11 @@ func timerRolledBack(e *env) {
 			side := e.dialog.endpoint(h)
 			e.equal("timer", []any{side.TimerDue, side.TimerCron}, []any{due, ""})
 		}
-		r := w.settle(commit(w.one("m"), eff, broker.Effect{Kind: broker.EffectEnd, Conversation: c}))
-		e.equal("consequence", r.Consequence, broker.Refused)
+		r := w.settle(commit(w.one("m"), eff, model.Effect{Kind: model.EffectEnd, Conversation: c}))
+		e.equal("consequence", r.Consequence, model.Refused)
 		unmoved()
-		for want, st := range map[broker.Consequence]broker.Settlement{broker.RolledBack: failure(nil), broker.Released: release(nil)} {
-			st.Unit, st.Effects = w.one("m"), []broker.Effect{eff}
+		for want, st := range map[model.Consequence]model.Settlement{model.RolledBack: failure(nil), model.Released: release(nil)} {
+			st.Unit, st.Effects = w.one("m"), []model.Effect{eff}
 			w.want(want, st)
 			unmoved()
 		}
@@ -248,10 +249,10 @@ func endedTimer(e *env) {
 }
 
 func endedTimers(e *env) {
-	var ends []broker.Effect
+	var ends []model.Effect
 	for i := range 3 {
 		c := e.dialog.begin()
-		if ends = append(ends, broker.Effect{Kind: broker.EffectEnd, Conversation: c}); i == 1 {
+		if ends = append(ends, model.Effect{Kind: model.EffectEnd, Conversation: c}); i == 1 {
 			e.dialog.cron(c, "@every 1h", "")
 		} else {
 			e.dialog.timer(c, time.Hour)
@@ -281,15 +282,15 @@ func cancelTimer(e *env) {
 
 func timerFiresDuringAttempt(e *env) {
 	c, h := e.dialog.timerScene()
-	cancel := broker.Effect{Kind: broker.EffectCancelTimer, Conversation: h}
+	cancel := model.Effect{Kind: model.EffectCancelTimer, Conversation: h}
 	for _, scene := range []struct {
 		name             string
-		effects          []broker.Effect
+		effects          []model.Effect
 		atOnce, anHourOn string
 	}{
-		{"cancelled", []broker.Effect{cancel}, "[next]", "[]"},
-		{"set again", []broker.Effect{arm(h, time.Hour)}, "[Timer next]", "[Timer]"},
-		{"cancelled and set", []broker.Effect{cancel, arm(h, time.Hour)}, "[next]", "[Timer]"},
+		{"cancelled", []model.Effect{cancel}, "[next]", "[]"},
+		{"set again", []model.Effect{arm(h, time.Hour)}, "[Timer next]", "[Timer]"},
+		{"cancelled and set", []model.Effect{cancel, arm(h, time.Hour)}, "[next]", "[Timer]"},
 	} {
 		e.dialog.timer(h, time.Second)
 		e.dialog.say(c, "m")
@@ -311,7 +312,7 @@ func failedFiringIsWithdrawn(e *env) {
 	_, h := e.dialog.timerScene()
 	e.advance(time.Second)
 	w := e.open(workQueue, 1)
-	w.want(broker.RolledBack, pause(w.one("Timer"), time.Hour))
+	w.want(model.RolledBack, pause(w.one("Timer"), time.Hour))
 	w.close()
 	e.dialog.timer(h, 0)
 	e.audit()
@@ -381,7 +382,7 @@ func badTimers(e *env) {
 	c := e.dialog.begin()
 	e.dialog.timer(c, time.Minute)
 	due := e.dialog.endpoint(c).TimerDue
-	for _, after := range []time.Duration{-1, -time.Second, broker.MaxLifetime + 1} {
+	for _, after := range []time.Duration{-1, -time.Second, model.MaxLifetime + 1} {
 		err := e.h.Broker.Timer(e.ctx, c, after, "", "", 0)
 		e.wantErr("timer of "+after.String(), err, broker.ErrTimerValue)
 	}

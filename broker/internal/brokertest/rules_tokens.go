@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // tokenLock is how long a token lasts on a queue of the suite.
@@ -32,7 +33,7 @@ var tokenRules = []test{
 
 func earlierToken(e *env) {
 	e.send(plainQueue, "m")
-	opt := broker.ReceiveOptions{Max: 1, Top: 1, Lock: 5 * time.Second}
+	opt := model.ReceiveOptions{Max: 1, Top: 1, Lock: 5 * time.Second}
 	first, err := e.h.Broker.Receive(e.ctx, plainQueue, opt)
 	e.equal("received", []any{len(first), err}, "[1 <nil>]")
 	if _, err = e.h.Broker.Settle(e.ctx, plainQueue, first[0].Token, failure(first[0].Unit)); err != nil {
@@ -49,19 +50,19 @@ func earlierToken(e *env) {
 		e.t.Fatalf("renew: %v, %v", until, err)
 	}
 	r, err := e.h.Broker.Settle(e.ctx, plainQueue, second[0].Token, commit(second[0].Unit)) // any client with the token may settle
-	e.equal("settled", []any{r.Consequence, err}, []any{broker.Committed, nil})
+	e.equal("settled", []any{r.Consequence, err}, []any{model.Committed, nil})
 	_, err = e.h.Peer.Settle(e.ctx, plainQueue, second[0].Token, commit(second[0].Unit))
 	e.wantErr("settle twice", err, broker.ErrLockLost)
 }
 
 func lostTokenReply(e *env) {
 	e.send(plainQueue, "m0", "m1")
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 2, Top: 1})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 2, Top: 1})
 	e.equal("received", []any{len(got), err}, "[2 <nil>]")
 	e.h.LoseReply(0, 1)
 	for _, d := range got {
 		r, err := e.h.Broker.Settle(e.ctx, plainQueue, d.Token, commit(d.Unit))
-		e.equal("settle "+name(d.Unit.Messages[0]), []any{r.Consequence, err}, []any{broker.Committed, nil})
+		e.equal("settle "+name(d.Unit.Messages[0]), []any{r.Consequence, err}, []any{model.Committed, nil})
 	}
 	snap := e.snapshot(plainQueue)
 	e.equal("left", []int{len(snap.Messages), len(snap.Readers)}, "[0 0]")
@@ -73,7 +74,7 @@ func tokenEach(e *env) {
 	seen := map[string]bool{}
 	for _, d := range e.token.take(plainQueue, 9, "m0", "m1", "x0", "x1") {
 		if !isUUID.MatchString(d.Token) || seen[d.Token] {
-			e.t.Errorf("the token of %v is %q: no UUID of its own", deliveryNames([]broker.Delivery{d}), d.Token)
+			e.t.Errorf("the token of %v is %q: no UUID of its own", deliveryNames([]model.Delivery{d}), d.Token)
 		}
 		seen[d.Token] = true
 		if want := e.snapshot(plainQueue).Now.Add(tokenLock); !d.LockedUntil.Equal(want) {
@@ -90,46 +91,46 @@ func renewOne(e *env) {
 	e.sendSession(plainQueue, "x", "x0", "x1")
 	got := e.token.take(plainQueue, 9, "m0", "m1", "x0", "x1")
 	e.h.Advance(50 * time.Second)
-	for _, d := range []broker.Delivery{got[1], got[3]} {
+	for _, d := range []model.Delivery{got[1], got[3]} {
 		until, err := e.h.Broker.Renew(e.ctx, plainQueue, d.Token)
 		e.equal("renewed until", []any{until, err}, []any{e.snapshot(plainQueue).Now.Add(tokenLock), nil})
 	}
 	e.advance(11 * time.Second)
 	e.equal("the others came back, each counted once", []int{e.stored(plainQueue, "m0").DeliveryCount, e.stored(plainQueue, "x0").DeliveryCount}, "[1 1]")
-	e.equal("these are still held", []broker.Place{e.stored(plainQueue, "m1").Place, e.stored(plainQueue, "x1").Place}, []broker.Place{broker.PlaceHeld, broker.PlaceHeld})
+	e.equal("these are still held", []model.Place{e.stored(plainQueue, "m1").Place, e.stored(plainQueue, "x1").Place}, []model.Place{model.PlaceHeld, model.PlaceHeld})
 	e.token.lost("what ended", plainQueue, got[0].Token)
 	e.token.lost("what ended of a session", plainQueue, got[2].Token)
-	e.token.settle(plainQueue, got[1].Token, commit(nil), broker.Committed)
-	e.token.settle(plainQueue, got[3].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, got[1].Token, commit(nil), model.Committed)
+	e.token.settle(plainQueue, got[3].Token, commit(nil), model.Committed)
 	e.audit()
 }
 
 func usedToken(e *env) {
 	e.send(plainQueue, "m0", "m1")
 	got := e.token.take(plainQueue, 9, "m0", "m1")
-	e.token.settle(plainQueue, got[0].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, got[0].Token, commit(nil), model.Committed)
 	e.token.lost("a used token", plainQueue, got[0].Token)
 	e.token.lost("a token that never was", plainQueue, unknownToken)
 	e.token.lost("no token", plainQueue, got[1].Token+"~99")
 	e.token.lost("nothing", plainQueue, "")
 	e.token.lost("a token of another queue", workQueue, got[1].Token)
-	e.token.settle(plainQueue, got[1].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, got[1].Token, release(nil), model.Released)
 	e.token.lost("a token whose message was given back", plainQueue, got[1].Token)
 	again := e.token.take(plainQueue, 1, "m1")
 	e.token.lost("the token of an earlier delivery", plainQueue, got[1].Token)
-	e.token.settle(plainQueue, again[0].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, again[0].Token, commit(nil), model.Committed)
 	e.audit()
 }
 
 func endedToken(e *env) {
 	e.send(plainQueue, "m0")
-	got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 1, Lock: 5 * time.Second})
+	got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 1, Lock: 5 * time.Second})
 	e.equal("received", []any{deliveryNames(got), err}, "[[m0] <nil>]")
 	e.send(plainQueue, "m1")
 	other := e.token.take(plainQueue, 1, "m1")
 	e.h.Advance(5*time.Second + time.Millisecond)
 	e.token.lost("a token that ended, before anybody swept", plainQueue, got[0].Token)
-	e.token.settle(plainQueue, other[0].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, other[0].Token, commit(nil), model.Committed)
 	e.keep()
 	e.equal("left", e.drainAll(plainQueue), "[m0]")
 }
@@ -137,24 +138,24 @@ func endedToken(e *env) {
 func settleMany(e *env) {
 	e.send(plainQueue, numbered("m", 5)...)
 	got := e.token.take(plainQueue, 9, numbered("m", 5)...)
-	many := make([]broker.TokenSettlement, 0, 7)
-	for i, st := range []broker.Settlement{commit(nil), failure(nil), {Verdict: broker.VerdictDeadLetter, Reason: "Bad"}, release(nil), commit(nil)} {
-		many = append(many, broker.TokenSettlement{Token: got[i].Token, Settlement: st})
+	many := make([]model.TokenSettlement, 0, 7)
+	for i, st := range []model.Settlement{commit(nil), failure(nil), {Verdict: model.VerdictDeadLetter, Reason: "Bad"}, release(nil), commit(nil)} {
+		many = append(many, model.TokenSettlement{Token: got[i].Token, Settlement: st})
 	}
-	many = append(many, many[0], broker.TokenSettlement{Token: unknownToken})
+	many = append(many, many[0], model.TokenSettlement{Token: unknownToken})
 	res, err := e.h.Peer.SettleMany(e.ctx, plainQueue, many)
 	if err != nil || len(res) != len(many) {
 		e.t.Fatalf("got %d results, %v; want %d", len(res), err, len(many))
 	}
-	want := []broker.Consequence{broker.Committed, broker.RolledBack, broker.DeadLettered, broker.Released, broker.Committed, broker.Lost, broker.Lost}
+	want := []model.Consequence{model.Committed, model.RolledBack, model.DeadLettered, model.Released, model.Committed, model.Lost, model.Lost}
 	for i, r := range res {
-		if r.Consequence != want[i] || (want[i] == broker.Lost) != errors.Is(r.Err, broker.ErrLockLost) {
+		if r.Consequence != want[i] || (want[i] == model.Lost) != errors.Is(r.Err, broker.ErrLockLost) {
 			e.t.Errorf("token %d: %v, %v; want %v", i, r.Consequence, r.Err, want[i])
 		}
 	}
 	e.equal("left", e.drainAll(plainQueue), "[m1 m3]")
 	e.equal("dead", len(e.dead(plainQueue)), 1)
-	_, err = e.h.Broker.SettleMany(e.ctx, plainQueue+"/$DeadLetterQueue", []broker.TokenSettlement{{Token: got[0].Token, Settlement: broker.Settlement{Verdict: broker.VerdictDeadLetter}}})
+	_, err = e.h.Broker.SettleMany(e.ctx, plainQueue+"/$DeadLetterQueue", []model.TokenSettlement{{Token: got[0].Token, Settlement: model.Settlement{Verdict: model.VerdictDeadLetter}}})
 	e.wantErr("dead-letter a dead letter", err, broker.ErrDeadLetterAgain)
 	e.audit()
 }
@@ -166,7 +167,7 @@ func countOnce(e *env) {
 	if _, err := e.h.Broker.Renew(e.ctx, plainQueue, d.Token); err != nil {
 		e.t.Fatal(err)
 	}
-	e.token.settle(plainQueue, d.Token, failure(nil), broker.RolledBack)
+	e.token.settle(plainQueue, d.Token, failure(nil), model.RolledBack)
 	e.token.lost("abandoned", plainQueue, d.Token)
 	e.equal("counted", e.stored(plainQueue, "m").DeliveryCount, 1)
 	d = e.token.take(plainQueue, 1, "m")[0]
@@ -182,7 +183,7 @@ func sharedLock(e *env) {
 	for _, i := range []int{1, 0, 2} {
 		e.token.take(plainQueue, 9)
 		e.open(plainQueue, 1).none()
-		e.token.settle(plainQueue, got[i].Token, commit(nil), broker.Committed)
+		e.token.settle(plainQueue, got[i].Token, commit(nil), model.Committed)
 		e.audit()
 	}
 	e.equal("then the rest", e.drainAll(plainQueue), "[m3]")
@@ -193,11 +194,11 @@ func sharedLock(e *env) {
 func sharedOrder(e *env) {
 	e.sendSession(plainQueue, "x", numbered("m", 6)...)
 	got := e.token.take(plainQueue, 5, "m0", "m1", "m2", "m3", "m4")
-	e.token.settle(plainQueue, got[3].Token, release(nil), broker.Released)
-	e.token.settle(plainQueue, got[0].Token, release(nil), broker.Released)
+	e.token.settle(plainQueue, got[3].Token, release(nil), model.Released)
+	e.token.settle(plainQueue, got[0].Token, release(nil), model.Released)
 	e.token.take(plainQueue, 9)
-	e.token.settle(plainQueue, got[2].Token, failure(nil), broker.RolledBack)
-	e.token.settle(plainQueue, got[1].Token, commit(nil), broker.Committed)
+	e.token.settle(plainQueue, got[2].Token, failure(nil), model.RolledBack)
+	e.token.settle(plainQueue, got[1].Token, commit(nil), model.Committed)
 	e.audit()
 	e.token.take(plainQueue, 9)
 	e.advance(tokenLock + time.Millisecond) // the last lock expires
@@ -210,10 +211,10 @@ func laterFirst(e *env) {
 	e.dialog.say(c, "m0", "m1", "m2")
 	far := e.dialog.target("m0")
 	got := e.token.take(workQueue, 2, "m0", "m1")
-	e.token.settle(workQueue, got[1].Token, commit(nil), broker.Committed)
+	e.token.settle(workQueue, got[1].Token, commit(nil), model.Committed)
 	e.equal("waiting", e.dialog.endpoint(far).Waiting, 2)
 	e.audit()
-	e.token.settle(workQueue, got[0].Token, failure(nil), broker.RolledBack)
+	e.token.settle(workQueue, got[0].Token, failure(nil), model.RolledBack)
 	e.equal("order", e.drainAll(workQueue), "[m0 m2]")
 	e.equal("waiting", e.dialog.endpoint(far).Waiting, 0)
 	e.dialog.end(far, 0)
@@ -227,9 +228,9 @@ func lostReceive(e *env) {
 	got := e.token.take(plainQueue, 9, "m", "x0", "x1")
 	for _, d := range got {
 		e.equal("counted", d.Unit.Messages[0].DeliveryCount, 0)
-		e.token.settle(plainQueue, d.Token, commit(nil), broker.Committed)
+		e.token.settle(plainQueue, d.Token, commit(nil), model.Committed)
 	}
-	e.equal("nothing is left behind", e.snapshot(plainQueue).Readers, map[string]broker.ReaderSnapshot{})
+	e.equal("nothing is left behind", e.snapshot(plainQueue).Readers, map[string]model.ReaderSnapshot{})
 	e.audit()
 }
 
@@ -237,11 +238,11 @@ func manyOfOneSession(e *env) {
 	e.sendSession(plainQueue, "x", numbered("m", 500)...)
 	var order []string
 	for len(order) < 500 {
-		got, err := e.h.Broker.Receive(e.ctx, plainQueue, broker.ReceiveOptions{Max: 500, Top: 500})
+		got, err := e.h.Broker.Receive(e.ctx, plainQueue, model.ReceiveOptions{Max: 500, Top: 500})
 		if err != nil || len(got) == 0 {
 			e.t.Fatalf("after %d: %d, %v", len(order), len(got), err)
 		}
-		many := make([]broker.TokenSettlement, len(got))
+		many := make([]model.TokenSettlement, len(got))
 		for i := range got {
 			many[i].Token = got[i].Token
 		}

@@ -5,14 +5,15 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // topicSendRules test keyed sends to a topic, the bound on what waits there, and messages that no subscription selects.
 var topicSendRules = []test{
 	{"a keyed send is rejected by a full subscription, and a repeat needs no room and no active topic (FC-13)", func(e *env) {
 		e.stalledTopic()
-		keyed := func(key string) (broker.SendResult, error) {
-			return e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key}, broker.Outgoing{Body: make([]byte, topicRow)})
+		keyed := func(key string) (model.SendResult, error) {
+			return e.h.Broker.(model.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key}, broker.Outgoing{Body: make([]byte, topicRow)})
 		}
 		first, err := keyed("first")
 		e.must(err)
@@ -32,8 +33,8 @@ var topicSendRules = []test{
 		e.stalledTopic()
 		e.alter(newsTopic, func(q *broker.QueueSettings) { q.DetectDuplicates = true })
 		large := func(id string) broker.Outgoing { return broker.Outgoing{MessageID: id, Body: make([]byte, topicRow/3)} }
-		send := func(key string, keys []string, msgs ...broker.Outgoing) []broker.Receipt {
-			sent, err := e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key, MessageKeys: keys, AnyContent: true}, msgs...)
+		send := func(key string, keys []string, msgs ...broker.Outgoing) []model.Receipt {
+			sent, err := e.h.Broker.(model.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key, MessageKeys: keys, AnyContent: true}, msgs...)
 			e.must(err)
 			return sent.Receipts
 		}
@@ -123,7 +124,7 @@ var topicSendRules = []test{
 		e.topic(broker.Topic{}, sub("a"))
 		e.must(e.deliver("m", 1))
 		w := e.open(path("a"), 1)
-		w.want(broker.DeadLettered, deadLetter(w.receive().Units[0]))
+		w.want(model.DeadLettered, deadLetter(w.receive().Units[0]))
 		w.close()
 		e.must(e.deliver("m", 1))
 		e.equal("before", ids(e.snapshot(path("a"))), "[]")
@@ -138,7 +139,7 @@ var topicSendRules = []test{
 		e.apply(broker.Definitions{Queues: []broker.QueueSettings{topic, sub("a", broker.Rule{Name: "r", SQL: "1 = 0"})}})
 		e.must(e.deliver("at once", 1))
 		late := broker.SendOptions{IdempotencyKey: "waited", AnyContent: true, ForgetOnPurge: true}
-		_, err := e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, late, broker.Outgoing{MessageID: "waited", Delay: time.Second})
+		_, err := e.h.Broker.(model.OptionSender).SendWith(e.ctx, newsTopic, late, broker.Outgoing{MessageID: "waited", Delay: time.Second})
 		e.must(err)
 		e.advance(time.Second)
 		e.apply(broker.Definitions{Queues: []broker.QueueSettings{sub("a")}})
@@ -153,7 +154,7 @@ var topicSendRules = []test{
 		send := func(key string) (unrouted []bool) {
 			msgs := []broker.Outgoing{message(key + "0"), message(key + "1"), message(key + "2")}
 			msgs[0].Properties, msgs[1].Properties = map[string]string{"color": "red"}, map[string]string{"Colour": "red", "size": "9"}
-			sent, err := e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key}, msgs...)
+			sent, err := e.h.Broker.(model.OptionSender).SendWith(e.ctx, newsTopic, broker.SendOptions{IdempotencyKey: key}, msgs...)
 			e.must(err)
 			for _, r := range sent.Receipts {
 				unrouted = append(unrouted, r.Unrouted)
@@ -193,6 +194,6 @@ func (e *env) stalledTopic() {
 // deliver sends to the topic as a webhook does.
 func (e *env) deliver(id string, size int) error {
 	options := broker.SendOptions{IdempotencyKey: id, AnyContent: true, StoreWhileOff: true, ForgetOnPurge: true}
-	_, err := e.h.Broker.(broker.OptionSender).SendWith(e.ctx, newsTopic, options, broker.Outgoing{MessageID: id, Body: make([]byte, size)})
+	_, err := e.h.Broker.(model.OptionSender).SendWith(e.ctx, newsTopic, options, broker.Outgoing{MessageID: id, Body: make([]byte, size)})
 	return err
 }

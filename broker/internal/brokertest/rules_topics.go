@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Names of the entities that topic tests use.
@@ -105,7 +106,7 @@ var topicRules = []test{
 		_, err := e.h.Broker.Send(e.ctx, newsTopic, message("m2"))
 		e.wantErr("send to a disabled topic", err, broker.ErrQueueDisabled)
 		e.equal("a", e.drainAll(path("a")), "[m0 m1]")
-		_, err = e.h.Broker.Receive(e.ctx, path("b"), broker.ReceiveOptions{})
+		_, err = e.h.Broker.Receive(e.ctx, path("b"), model.ReceiveOptions{})
 		e.wantErr("receive from a disabled subscription", err, broker.ErrQueueDisabled)
 		e.status(path("b"), broker.QueueActive)
 		e.equal("b got what came meanwhile (ES-2)", e.drainAll(path("b")), "[m0 m1]")
@@ -149,13 +150,13 @@ var topicRules = []test{
 	}},
 	{"topics are not received from, subscriptions not sent to (EN-1)", func(e *env) {
 		e.topic(broker.Topic{}, sub("a"))
-		_, err := e.h.Broker.Receive(e.ctx, newsTopic, broker.ReceiveOptions{})
+		_, err := e.h.Broker.Receive(e.ctx, newsTopic, model.ReceiveOptions{})
 		e.wantErr("receive", err, broker.ErrTopicReceive)
-		_, err = e.h.Broker.OpenReader(e.ctx, newsTopic, broker.ReaderOptions{Slots: 1})
+		_, err = e.h.Broker.OpenReader(e.ctx, newsTopic, model.ReaderOptions{Slots: 1})
 		e.wantErr("open a reader", err, broker.ErrTopicReceive)
 		_, err = e.h.Broker.Send(e.ctx, path("a"), message("m"))
 		e.wantErr("send", err, broker.ErrSubscriptionSend)
-		err = e.h.Broker.CheckEffect(e.ctx, nil, &broker.Effect{Kind: broker.EffectSendTo, Queue: path("a"), Message: message("m")})
+		err = e.h.Broker.CheckEffect(e.ctx, nil, &model.Effect{Kind: model.EffectSendTo, Queue: path("a"), Message: message("m")})
 		e.wantErr("send of a handler", err, broker.ErrSubscriptionSend)
 	}},
 	{"definitions of topics that cannot be are refused whole (EN-6)", refusedTopics},
@@ -336,14 +337,14 @@ func handlerPublishes(e *env) {
 	e.topic(broker.Topic{}, sub("a"), sub("b"))
 	e.h.Hints(true)
 	w := e.open(plainQueue, 1)
-	for i, verdict := range []func(*broker.Unit, ...broker.Effect) broker.Settlement{commit, func(u *broker.Unit, effects ...broker.Effect) broker.Settlement {
+	for i, verdict := range []func(*model.Unit, ...model.Effect) model.Settlement{commit, func(u *model.Unit, effects ...model.Effect) model.Settlement {
 		s := failure(u)
 		s.Effects = effects
 		return s
 	}} {
 		id := fmt.Sprint("m", i)
 		e.send(plainQueue, id)
-		w.settle(verdict(w.one(id), broker.Effect{Kind: broker.EffectSendTo, Queue: newsTopic, Message: message("to " + id)}))
+		w.settle(verdict(w.one(id), model.Effect{Kind: model.EffectSendTo, Queue: newsTopic, Message: message("to " + id)}))
 	}
 	w.close()
 	e.keep()

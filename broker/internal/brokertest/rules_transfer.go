@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // transferRules test handlers' sends that their target rejects, which become transfer dead letters of the sender.
@@ -13,7 +14,7 @@ var transferRules = []test{
 			e.status(sinkQueue, st)
 			m := message("to " + string(st))
 			m.SessionID, m.TTL, m.Properties = "s", time.Minute, map[string]string{"k": "v"}
-			refusedSend(e, broker.Effect{Kind: broker.EffectSendTo, Queue: sinkQueue, Message: m})
+			refusedSend(e, model.Effect{Kind: model.EffectSendTo, Queue: sinkQueue, Message: m})
 		}
 		e.equal("why", transfers(e), "[to disabled ForwardDestinationDisabled sink the queue sink is disabled "+
 			"to send_disabled ForwardDestinationDisabled sink the queue sink is send_disabled]")
@@ -92,7 +93,7 @@ var transferRules = []test{
 		for _, id := range []string{"a", "b", "c"} {
 			refusedSend(e, sendTo(sinkQueue, id))
 		}
-		got, err := e.h.Broker.Receive(e.ctx, transferPath, broker.ReceiveOptions{Max: 1})
+		got, err := e.h.Broker.Receive(e.ctx, transferPath, model.ReceiveOptions{Max: 1})
 		if err != nil || len(got) != 1 {
 			e.t.Fatalf("received %v, %v", got, err)
 		}
@@ -102,7 +103,7 @@ var transferRules = []test{
 		e.wantErr("to a disabled queue", err, broker.ErrQueueDisabled)
 		e.wantErr("what somebody has", held, broker.ErrGroupLocked)
 		e.wantErr("dead-letter", e.h.Broker.DeadLetterMessage(e.ctx, transferPath, 2, "Mine", ""), broker.ErrDeadLetterAgain)
-		if _, err := e.h.Broker.Settle(e.ctx, transferPath, got[0].Token, broker.Settlement{Unit: got[0].Unit}); err != nil {
+		if _, err := e.h.Broker.Settle(e.ctx, transferPath, got[0].Token, model.Settlement{Unit: got[0].Unit}); err != nil {
 			e.t.Fatal(err)
 		}
 		n, err := e.h.Broker.Purge(e.ctx, transferPath)
@@ -114,7 +115,7 @@ var transferRules = []test{
 const transferPath = plainQueue + "/$Transfer/$DeadLetterQueue"
 
 // refusedSend has a handler of plainQueue commit that effect, and waits for the outcome.
-func refusedSend(e *env, eff broker.Effect) {
+func refusedSend(e *env, eff model.Effect) {
 	e.t.Helper()
 	e.send(plainQueue, "go")
 	w := e.open(plainQueue, 1)

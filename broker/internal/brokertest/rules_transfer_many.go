@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // manyTransferRules test bulk resubmits of transfer dead letters, and their retention.
@@ -20,7 +21,7 @@ var manyTransferRules = []test{
 		job := e.plan(transferPath)
 		e.refusedSends([]string{sinkQueue}, 1)
 		e.status(sinkQueue, broker.QueueActive)
-		back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+		back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 		e.equal("sent again", []any{len(back), len(refused), err, job.Letters, job.Moved, job.Refused}, []any{2, 2, nil, 4, 2, 2})
 		e.transmitAll(plainQueue)
 		e.equal("received", e.drainAll(sinkQueue), "[m0 m2]")
@@ -30,7 +31,7 @@ var manyTransferRules = []test{
 		e.status("second", broker.QueueActive)
 		job = e.plan(transferPath)
 		job.Letters = 2
-		back, _, err = e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{Wanted: func(m *broker.Message) bool { return m.Dead.Target == "second" }}, nil)
+		back, _, err = e.resubmitMany(e.ctx, &job, model.ResubmitOptions{Wanted: func(m *broker.Message) bool { return m.Dead.Target == "second" }}, nil)
 		e.transmitAll(plainQueue)
 		e.equal("chosen by their queue", []any{len(back), err, e.drainAll("second")}, "[2 <nil> [m1 m3]]")
 		e.audit()
@@ -42,7 +43,7 @@ var manyTransferRules = []test{
 		job := e.plan(transferPath)
 		ctx, cut := context.WithCancel(e.ctx)
 		e.h.LoseReply(1, 1)
-		first, _, err := e.resubmitMany(ctx, &job, broker.ResubmitOptions{}, func(int) { cut() })
+		first, _, err := e.resubmitMany(ctx, &job, model.ResubmitOptions{}, func(int) { cut() })
 		if !errors.Is(err, context.Canceled) || len(first) == 0 || len(first) == many {
 			e.t.Fatalf("cut short behind %d: %v", len(first), err)
 		}
@@ -52,7 +53,7 @@ var manyTransferRules = []test{
 			e.t.Fatalf("jobs are told as %v and %v, %v", jobs, others, err)
 		}
 		e.h.LoseCall(0, 1)
-		second, refused, err := e.resubmitMany(e.ctx, &jobs[0], broker.ResubmitOptions{}, nil)
+		second, refused, err := e.resubmitMany(e.ctx, &jobs[0], model.ResubmitOptions{}, nil)
 		e.equal("the rest", []any{len(first) + len(second), len(refused), err}, []any{many, 0, nil})
 		e.transmitAll(plainQueue)
 		e.equal("each once, in order", e.drainAll(sinkQueue), fmt.Sprint(numbered("m", many)))
@@ -67,7 +68,7 @@ var manyTransferRules = []test{
 		_, err := e.h.Broker.Resubmit(e.ctx, transferPath, 1)
 		e.wantErr("alone", err, broker.ErrNoSubscription)
 		job := e.plan(transferPath)
-		back, refused, err := e.resubmitMany(e.ctx, &job, broker.ResubmitOptions{}, nil)
+		back, refused, err := e.resubmitMany(e.ctx, &job, model.ResubmitOptions{}, nil)
 		e.equal("sent again", []any{back, refused, err}, []any{[]int64{2}, []int64{1}, nil})
 		e.transmitAll(plainQueue)
 		e.keep()
@@ -98,11 +99,11 @@ var manyTransferRules = []test{
 		e.must(err)
 		e.bury(plainQueue, e.send(plainQueue, "later")...)
 		e.h.LoseReply(1, 1)
-		odd := broker.DeadLetterWalk{Last: plan.Last, Wanted: func(m *broker.Message) bool { return m.Dead.Reason == "R0" }}
+		odd := model.DeadLetterWalk{Last: plan.Last, Wanted: func(m *broker.Message) bool { return m.Dead.Reason == "R0" }}
 		n, err := e.h.Broker.Discard(e.ctx, plainQueue, odd, 60)
 		e.equal("deleted", []any{n, err}, "[59 <nil>]")
 		e.equal("left", []any{len(e.dead(plainQueue)), len(e.events(plainQueue, "purged"))}, "[62 1]")
-		e.token.settle(broker.FormatDeadLetterPath(plainQueue), held.Token, release(held.Unit), broker.Released)
+		e.token.settle(broker.FormatDeadLetterPath(plainQueue), held.Token, release(held.Unit), model.Released)
 		n, err = e.h.Broker.Discard(e.ctx, plainQueue, odd, 1)
 		e.equal("when it was given back", []any{n, err}, "[1 <nil>]")
 		e.audit()
@@ -117,7 +118,7 @@ func (e *env) refusedSends(queues []string, n int) {
 	}
 	e.send(plainQueue, "go")
 	w := e.open(plainQueue, 1)
-	var all []broker.Effect
+	var all []model.Effect
 	for i := range n {
 		all = append(all, sendTo(queues[i%len(queues)], fmt.Sprint("m", i)))
 	}

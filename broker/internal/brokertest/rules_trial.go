@@ -4,10 +4,11 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // trial is like failure, for a canary's attempt.
-func trial(u *broker.Unit) broker.Settlement {
+func trial(u *model.Unit) model.Settlement {
 	st := failure(u)
 	st.Trial = true
 	return st
@@ -21,7 +22,7 @@ func onTrial(e *env) {
 		e.send(workQueue, ids...)
 		w := e.open(workQueue, 6)
 		for _, u := range w.receive().Units {
-			w.want(broker.RolledBack, trial(u))
+			w.want(model.RolledBack, trial(u))
 		}
 		e.equal("status", e.queue(workQueue).Status, broker.QueueActive)
 		for _, u := range w.receive().Units {
@@ -34,9 +35,9 @@ func onTrial(e *env) {
 	e.alter(workQueue, func(q *broker.QueueSettings) { q.Poison.Scope, q.Poison.Rollbacks, q.MaxDelivery = "message", 2, 10 })
 	e.send(workQueue, "m")
 	w := e.open(workQueue, 1)
-	w.want(broker.RolledBack, trial(w.one("m")))
+	w.want(model.RolledBack, trial(w.one("m")))
 	w.fail(w.one("m"))
-	w.want(broker.QueueTurned, failure(w.one("m")))
+	w.want(model.QueueTurned, failure(w.one("m")))
 }
 
 func refusedOnTrial(e *env) {
@@ -45,10 +46,10 @@ func refusedOnTrial(e *env) {
 	e.dialog.say(c, "m")
 	w := e.open(workQueue, 1)
 	u := w.one("m")
-	end := broker.Effect{Kind: broker.EffectEnd, Conversation: u.Messages[0].Conversation}
+	end := model.Effect{Kind: model.EffectEnd, Conversation: u.Messages[0].Conversation}
 	st := commit(u, end, end)
 	st.Trial = true
-	w.want(broker.Refused, st)
+	w.want(model.Refused, st)
 	e.equal("status", e.queue(workQueue).Status, broker.QueueActive)
 	e.equal("dead letters", len(e.dead(workQueue)), 0)
 	u = w.one("m")
@@ -62,14 +63,14 @@ func stepByToken(e *env) {
 	for attempts := range 3 {
 		step := e.token.take(jobQueue, 1, "a")[0]
 		e.equal("failed attempts", step.Unit.Messages[0].DeliveryCount, attempts)
-		e.token.settle(jobQueue, step.Token, trial(step.Unit), broker.RolledBack)
+		e.token.settle(jobQueue, step.Token, trial(step.Unit), model.RolledBack)
 	}
-	page := broker.JournalCommit{Page: []byte("page"), Pages: 1, Digest: "v1", Wake: time.UnixMilli(1)}
-	write := broker.Effect{Kind: broker.EffectJournal, Journal: &page}
+	page := model.JournalCommit{Page: []byte("page"), Pages: 1, Digest: "v1", Wake: time.UnixMilli(1)}
+	write := model.Effect{Kind: model.EffectJournal, Journal: &page}
 	step := e.token.take(jobQueue, 1, "a")[0]
 	_, err := e.h.Broker.Settle(e.ctx, jobQueue, step.Token, commit(nil, write))
 	e.wantErr("a journal without its unit", err, broker.ErrInvalid)
-	e.token.settle(jobQueue, step.Token, commit(step.Unit, write), broker.Committed)
+	e.token.settle(jobQueue, step.Token, commit(step.Unit, write), model.Committed)
 	page.Pages, page.Outcome = 2, broker.JobCompleted
 	w := e.open(jobQueue, 1)
 	w.commit(w.one(""), write)

@@ -4,22 +4,23 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // countTrials has two hosts report counts for one trial of a plugin version, and then one host report for the next trial.
 func countTrials(e *env) {
-	own := broker.TrialReport{Trial: broker.Trial{
-		Canary: broker.Tally{Units: 3, Failed: 1, FailedPairs: 2, FailedAlong: 1, Discarded: 1}, Current: broker.Tally{Units: 9, FailedPairs: 6, FailedAlong: 2},
+	own := model.TrialReport{Trial: model.Trial{
+		Canary: model.Tally{Units: 3, Failed: 1, FailedPairs: 2, FailedAlong: 1, Discarded: 1}, Current: model.Tally{Units: 9, FailedPairs: 6, FailedAlong: 2},
 		Compared: 2, Different: 1, LeftOut: 4,
-		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 1, Queue: "a b", SequenceNumber: 7}},
+		Differences: map[string]model.FieldDifference{"effects[0].queue": {Count: 1, Queue: "a b", SequenceNumber: 7}},
 	}, WentBack: []uint16{5, 65535}}
 	_, _, err := e.h.Broker.CountTrial(e.ctx, "shop", 2, own)
 	e.equal("first", err, nil)
-	sum, parts, err := e.h.Peer.CountTrial(e.ctx, "shop", 2, broker.TrialReport{Trial: own.Trial, WentBack: []uint16{5, 6}, Known: 1})
-	e.equal("both", fmt.Sprint(sum), fmt.Sprint(broker.Trial{
-		Canary: broker.Tally{Units: 6, Failed: 2, FailedPairs: 4, FailedAlong: 2, Discarded: 2}, Current: broker.Tally{Units: 18, FailedPairs: 12, FailedAlong: 4},
+	sum, parts, err := e.h.Peer.CountTrial(e.ctx, "shop", 2, model.TrialReport{Trial: own.Trial, WentBack: []uint16{5, 6}, Known: 1})
+	e.equal("both", fmt.Sprint(sum), fmt.Sprint(model.Trial{
+		Canary: model.Tally{Units: 6, Failed: 2, FailedPairs: 4, FailedAlong: 2, Discarded: 2}, Current: model.Tally{Units: 18, FailedPairs: 12, FailedAlong: 4},
 		Compared: 4, Different: 2, LeftOut: 8,
-		Differences: map[string]broker.FieldDifference{"effects[0].queue": {Count: 2, Queue: "a b", SequenceNumber: 7}},
+		Differences: map[string]model.FieldDifference{"effects[0].queue": {Count: 2, Queue: "a b", SequenceNumber: 7}},
 	}))
 	e.equal("parts that went back", []any{parts, err}, "[[65535 6] <nil>]")
 	stored, err := e.h.Broker.Trial(e.ctx, "shop", 2)
@@ -27,7 +28,7 @@ func countTrials(e *env) {
 
 	stored, err = e.h.Broker.Trial(e.ctx, "shop", 3)
 	e.equal("before anybody has counted the next", []any{stored.Canary, len(stored.Differences), err}, "[{0 0 0 0 0} 0 <nil>]")
-	next, parts, err := e.h.Broker.CountTrial(e.ctx, "shop", 3, broker.TrialReport{Trial: broker.Trial{Canary: broker.Tally{Units: 1}}})
+	next, parts, err := e.h.Broker.CountTrial(e.ctx, "shop", 3, model.TrialReport{Trial: model.Trial{Canary: model.Tally{Units: 1}}})
 	e.equal("the next trial", []any{next.Canary, next.Current, len(next.Differences), len(parts), err}, "[{1 0 0 0 0} {0 0 0 0 0} 0 0 <nil>]")
 	_, _, err = e.h.Peer.CountTrial(e.ctx, "shop", 2, own)
 	e.wantErr("a late count for the one before", err, broker.ErrDeployedMeanwhile)
@@ -37,9 +38,9 @@ func countTrials(e *env) {
 func giveUpOnce(e *env) {
 	running, canary := e.store([]byte("running")), e.store([]byte("canary"))
 	was := e.deploy("shop", running)
-	was, err := e.h.Broker.ChangeDeployment(e.ctx, was, was.Try(broker.DeployedVersion{Digest: canary}, 0.25))
+	was, err := e.h.Broker.ChangeDeployment(e.ctx, was, was.Try(model.DeployedVersion{Digest: canary}, 0.25))
 	e.equal("begun", err, nil)
-	to := was.GiveUp(&broker.Trial{Canary: broker.Tally{Units: 30, Failed: 20}, Current: broker.Tally{Units: 90, Failed: 1}})
+	to := was.GiveUp(&model.Trial{Canary: model.Tally{Units: 30, Failed: 20}, Current: model.Tally{Units: 90, Failed: 1}})
 	_, err = e.h.Broker.ChangeDeployment(e.ctx, was, to)
 	e.equal("given up", err, nil)
 	_, err = e.h.Peer.ChangeDeployment(e.ctx, was, to)

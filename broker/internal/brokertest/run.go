@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // test is one test of the suite. Its name says the rule in words, followed by its code from broker/internal/brokertest/rules.md.
@@ -92,7 +92,7 @@ func Run(t *testing.T, on func(t testing.TB) New) {
 	if h.Full != nil && h.StarvePool != nil {
 		subjects = append(subjects, subject{"limits of the store", slices.Concat(storeLimitRules, fullStoreRules)})
 	}
-	_, hasJobs := h.Broker.(broker.Jobs)
+	_, hasJobs := h.Broker.(model.Jobs)
 	if h.Full != nil && hasJobs {
 		subjects = append(subjects, subject{"jobs on a full store", fullJobRules})
 	}
@@ -106,7 +106,7 @@ func RunRandom(t *testing.T, open New) {
 }
 
 func runRandom(t *testing.T, on func(t testing.TB) New, h Harness, short bool) {
-	_, hasJobs := h.Broker.(broker.Jobs)
+	_, hasJobs := h.Broker.(model.Jobs)
 	steps := wantedSteps(t, short)
 	orders := orderCasesReal
 	if h.Full == nil {
@@ -135,7 +135,7 @@ func RunDialogs(t *testing.T, open New) {
 
 // optionalSubjects are those of the interfaces that Broker does not require.
 func optionalSubjects(h Harness) []subject {
-	if _, ok := h.Broker.(broker.Jobs); !ok {
+	if _, ok := h.Broker.(model.Jobs); !ok {
 		return nil
 	}
 	return []subject{{"jobs", slices.Concat(jobRules, jobCancelRules, jobDoubtRules, debounceRules)}}

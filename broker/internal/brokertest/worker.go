@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // worker is a reader that a test drives step by step. It does nothing by itself, so an unused worker acts like a killed
 // host.
 type worker struct {
 	e     *env
-	r     broker.Reader
+	r     model.Reader
 	top   int
-	slots [][]*broker.Unit // what each slot holds, first the one that runs
+	slots [][]*model.Unit // what each slot holds, first the one that runs
 
 	batchWait *time.Duration // nil: it takes no batches
 }
@@ -29,10 +30,10 @@ func (e *env) open(queue string, slots int) *worker {
 // openAt is open for one of the two clients.
 func (e *env) openAt(b Broker, queue string, slots int) *worker {
 	e.t.Helper()
-	return e.openWith(b, queue, broker.ReaderOptions{Slots: slots, Limit: 1000, HostName: "test"})
+	return e.openWith(b, queue, model.ReaderOptions{Slots: slots, Limit: 1000, HostName: "test"})
 }
 
-func (e *env) openWith(b Broker, queue string, opt broker.ReaderOptions) *worker {
+func (e *env) openWith(b Broker, queue string, opt model.ReaderOptions) *worker {
 	e.t.Helper()
 	slots := opt.Slots
 	r, err := b.OpenReader(e.ctx, queue, opt)
@@ -42,11 +43,11 @@ func (e *env) openWith(b Broker, queue string, opt broker.ReaderOptions) *worker
 	if r == nil || r.Slots() != slots {
 		e.t.Fatalf("open reader on %s: got %v, want %d slots", queue, r, slots)
 	}
-	return &worker{e: e, r: r, top: 1, slots: make([][]*broker.Unit, slots)}
+	return &worker{e: e, r: r, top: 1, slots: make([][]*model.Unit, slots)}
 }
 
 // turn makes one turn and tracks the slots' units.
-func (w *worker) turn(req broker.TurnRequest) (broker.TurnReply, error) {
+func (w *worker) turn(req model.TurnRequest) (model.TurnReply, error) {
 	w.e.t.Helper()
 	if req.Top == 0 {
 		req.Top = w.top
@@ -63,7 +64,7 @@ func (w *worker) turn(req broker.TurnRequest) (broker.TurnReply, error) {
 	}
 	for _, st := range req.Settle {
 		i := st.Unit.Slot
-		w.slots[i] = slices.DeleteFunc(w.slots[i], func(u *broker.Unit) bool { return u == st.Unit })
+		w.slots[i] = slices.DeleteFunc(w.slots[i], func(u *model.Unit) bool { return u == st.Unit })
 	}
 	for _, u := range rep.Units {
 		if u.Slot < 0 || u.Slot >= len(w.slots) || len(u.Messages) == 0 {
@@ -86,7 +87,7 @@ func (w *worker) free() []int {
 }
 
 // receive asks for units for all empty slots.
-func (w *worker) receive() broker.TurnReply {
+func (w *worker) receive() model.TurnReply {
 	w.e.t.Helper()
 	rep := w.settleTake()
 	if rep.Off {
@@ -96,9 +97,9 @@ func (w *worker) receive() broker.TurnReply {
 }
 
 // settleTake settles and asks for units for all slots that are empty then. It repeats while the reply has Again set.
-func (w *worker) settleTake(settle ...broker.Settlement) broker.TurnReply {
+func (w *worker) settleTake(settle ...model.Settlement) model.TurnReply {
 	w.e.t.Helper()
-	var all broker.TurnReply
+	var all model.TurnReply
 	for n := 0; ; n++ {
 		free := w.free()
 		for _, st := range settle {
@@ -106,7 +107,7 @@ func (w *worker) settleTake(settle ...broker.Settlement) broker.TurnReply {
 				free = append(free, st.Unit.Slot)
 			}
 		}
-		rep, err := w.turn(broker.TurnRequest{Settle: settle, Free: free, Empty: len(free)})
+		rep, err := w.turn(model.TurnRequest{Settle: settle, Free: free, Empty: len(free)})
 		if err != nil {
 			w.e.t.Fatalf("turn: %v", err)
 		}
@@ -122,13 +123,13 @@ func (w *worker) settleTake(settle ...broker.Settlement) broker.TurnReply {
 }
 
 // window asks for n units for one slot, whatever it holds.
-func (w *worker) window(slot, n int) []*broker.Unit {
+func (w *worker) window(slot, n int) []*model.Unit {
 	w.e.t.Helper()
 	free, empty := slices.Repeat([]int{slot}, n), 0
 	if len(w.slots[slot]) == 0 {
 		empty = 1
 	}
-	rep, err := w.turn(broker.TurnRequest{Free: free, Empty: empty})
+	rep, err := w.turn(model.TurnRequest{Free: free, Empty: empty})
 	if err != nil {
 		w.e.t.Fatalf("turn: %v", err)
 	}
@@ -136,7 +137,7 @@ func (w *worker) window(slot, n int) []*broker.Unit {
 }
 
 // one receives and expects exactly one unit, with the messages named ids.
-func (w *worker) one(ids ...string) *broker.Unit {
+func (w *worker) one(ids ...string) *model.Unit {
 	w.e.t.Helper()
 	rep := w.receive()
 	w.e.equal("received", names(rep.Units), "["+strings.Join(ids, "+")+"]")
@@ -152,9 +153,9 @@ func (w *worker) none() {
 }
 
 // settle settles one unit and takes nothing.
-func (w *worker) settle(st broker.Settlement) broker.SettleResult {
+func (w *worker) settle(st model.Settlement) model.SettleResult {
 	w.e.t.Helper()
-	rep, err := w.turn(broker.TurnRequest{Settle: []broker.Settlement{st}})
+	rep, err := w.turn(model.TurnRequest{Settle: []model.Settlement{st}})
 	if err != nil {
 		w.e.t.Fatalf("settle: %v", err)
 	}
@@ -162,23 +163,23 @@ func (w *worker) settle(st broker.Settlement) broker.SettleResult {
 }
 
 // want settles one unit and fails the test unless that leads to c.
-func (w *worker) want(c broker.Consequence, st broker.Settlement) {
+func (w *worker) want(c model.Consequence, st model.Settlement) {
 	w.e.t.Helper()
 	if r := w.settle(st); r.Consequence != c {
-		w.e.t.Fatalf("settling %v led to %d (%v), want %d", names([]*broker.Unit{st.Unit}), r.Consequence, r.Err, c)
+		w.e.t.Fatalf("settling %v led to %d (%v), want %d", names([]*model.Unit{st.Unit}), r.Consequence, r.Err, c)
 	}
 }
 
 // commit commits u with effects.
-func (w *worker) commit(u *broker.Unit, effects ...broker.Effect) {
+func (w *worker) commit(u *model.Unit, effects ...model.Effect) {
 	w.e.t.Helper()
-	w.want(broker.Committed, commit(u, effects...))
+	w.want(model.Committed, commit(u, effects...))
 }
 
 // fail rolls u back with an immediate retry.
-func (w *worker) fail(u *broker.Unit) {
+func (w *worker) fail(u *model.Unit) {
 	w.e.t.Helper()
-	w.want(broker.RolledBack, failure(u))
+	w.want(model.RolledBack, failure(u))
 }
 
 // close closes the reader, which releases its units.
@@ -208,31 +209,31 @@ func (w *worker) drain() []string {
 }
 
 // commit is the settlement that commits u.
-func commit(u *broker.Unit, effects ...broker.Effect) broker.Settlement {
-	return broker.Settlement{Unit: u, Verdict: broker.VerdictCommit, Effects: effects}
+func commit(u *model.Unit, effects ...model.Effect) model.Settlement {
+	return model.Settlement{Unit: u, Verdict: model.VerdictCommit, Effects: effects}
 }
 
 // failure is the settlement of a handler that returned an error.
-func failure(u *broker.Unit) broker.Settlement {
-	return broker.Settlement{
-		Unit: u, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: "it broke", Pause: -1,
+func failure(u *model.Unit) model.Settlement {
+	return model.Settlement{
+		Unit: u, Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: "it broke", Pause: -1,
 	}
 }
 
 // pause is failure with a pause of d.
-func pause(u *broker.Unit, d time.Duration) broker.Settlement {
+func pause(u *model.Unit, d time.Duration) model.Settlement {
 	st := failure(u)
 	st.Pause = d
 	return st
 }
 
 // release is the settlement of a unit that never reached a handler.
-func release(u *broker.Unit) broker.Settlement {
-	return broker.Settlement{Unit: u, Verdict: broker.VerdictRelease}
+func release(u *model.Unit) model.Settlement {
+	return model.Settlement{Unit: u, Verdict: model.VerdictRelease}
 }
 
 // names is the names of the messages of units, those of one unit joined by "+".
-func names(units []*broker.Unit) []string {
+func names(units []*model.Unit) []string {
 	all := make([]string, len(units))
 	for i, u := range units {
 		all[i] = strings.Join(unitNames(u), "+")
@@ -241,7 +242,7 @@ func names(units []*broker.Unit) []string {
 }
 
 // unitNames is the bodies of u's application messages and the kinds of its system messages.
-func unitNames(u *broker.Unit) []string {
+func unitNames(u *model.Unit) []string {
 	ids := make([]string, len(u.Messages))
 	for i, m := range u.Messages {
 		ids[i] = name(m)
@@ -273,7 +274,7 @@ func numbered(prefix string, n int) []string {
 func contains(s, part string) bool { return strings.Contains(s, part) }
 
 // workInTurns lets n readers work in turns until queue is empty; play settles each unit, and no group is ever held twice.
-func workInTurns(e *env, queue string, n int, play func(w *worker, u *broker.Unit, nth int)) {
+func workInTurns(e *env, queue string, n int, play func(w *worker, u *model.Unit, nth int)) {
 	e.t.Helper()
 	workers := make([]*worker, n)
 	for i := range workers {
@@ -285,7 +286,7 @@ func workInTurns(e *env, queue string, n int, play func(w *worker, u *broker.Uni
 			e.t.Fatalf("%s never gets empty", queue)
 		}
 		w := workers[i%n]
-		var mine []*broker.Unit
+		var mine []*model.Unit
 		for _, slot := range w.slots {
 			mine = append(mine, slot...)
 		}
@@ -322,8 +323,8 @@ func (e *env) drainAll(queue string) []string {
 }
 
 // deadLetter is the settlement of a handler that wants the unit dead-lettered.
-func deadLetter(u *broker.Unit) broker.Settlement {
-	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, Reason: "Unwanted"}
+func deadLetter(u *model.Unit) model.Settlement {
+	return model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, Reason: "Unwanted"}
 }
 
 // fileAll moves everything waiting on home into its backlog, by holding its group once.
@@ -333,5 +334,5 @@ func (w *worker) fileAll() {
 	v := w.e.open(homeQueue, 1)
 	v.none()
 	v.close()
-	w.want(broker.Released, release(u))
+	w.want(model.Released, release(u))
 }

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Checker verifies the invariants of one queue or sub-queue. It takes the messages one by one and everything else at the end, so its
@@ -12,9 +13,9 @@ import (
 type Checker struct {
 	path     string
 	readers  map[string]bool
-	last     *broker.StoredMessage // the row before
-	held     map[string]int        // lock name → messages of it in units
-	resting  map[string]bool       // lock names and refs seen in backoff
+	last     *model.StoredMessage // the row before
+	held     map[string]int       // lock name → messages of it in units
+	resting  map[string]bool      // lock names and refs seen in backoff
 	counts   broker.Counts
 	messages int64
 	expiring int64 // messages with a time to live
@@ -36,7 +37,7 @@ type Rest struct {
 type Group struct {
 	Name     string
 	Locked   bool // it has a lock
-	Lock     broker.Lock
+	Lock     model.Lock
 	Waiting  int     // backlog length according to its lock
 	Text     string  // its lock as it is stored, to be shown
 	Backlog  int     // actual backlog length
@@ -68,7 +69,7 @@ func (c *Checker) report(r Rule, a About, want, got any) {
 }
 
 // Row checks one row. A message has one row per place that it is in, and its rows must be consecutive. Row retains m until the next call.
-func (c *Checker) Row(m *broker.StoredMessage) {
+func (c *Checker) Row(m *model.StoredMessage) {
 	if !m.Ended {
 		for _, k := range counters {
 			if k.has(m.Place) {
@@ -78,37 +79,37 @@ func (c *Checker) Row(m *broker.StoredMessage) {
 		}
 	}
 	switch m.Place {
-	case broker.PlaceTransit, broker.PlaceTransDead, broker.PlaceRetained:
+	case model.PlaceTransit, model.PlaceTransDead, model.PlaceRetained:
 		return // copies of what other places have, with numbers of their own
-	case broker.PlaceAstray:
+	case model.PlaceAstray:
 		c.report(Placed, aboutRow(m), "a place", "astray")
-	case broker.PlaceHeld:
+	case model.PlaceHeld:
 		if !c.readers[m.Holder] {
 			c.report(MessageHeld, aboutRow(m), "a reader", m.Holder)
 		}
 		if m.LockName != "" {
 			c.held[m.LockName]++
 		}
-	case broker.PlaceRetry:
+	case model.PlaceRetry:
 		c.resting[unitOf(m)] = true
 	}
 	if c.last != nil && same(m, c.last) {
 		a := aboutRow(m)
 		a.Other = RowName(c.last)
 		c.report(OnePlace, a, "one place", "also "+string(m.Place))
-	} else if !m.ExpiresAt.IsZero() && m.Place != broker.PlaceDeferred && m.Place != broker.PlaceScheduled { // these do not expire (TL-8), or not yet
+	} else if !m.ExpiresAt.IsZero() && m.Place != model.PlaceDeferred && m.Place != model.PlaceScheduled { // these do not expire (TL-8), or not yet
 		c.expiring++
 	}
 	c.last = m
 }
 
 // same reports whether two rows are of one message: dead letters are stored under refs of their own.
-func same(m, o *broker.StoredMessage) bool {
-	return m.Ref == o.Ref && (m.Place == broker.PlaceDead) == (o.Place == broker.PlaceDead)
+func same(m, o *model.StoredMessage) bool {
+	return m.Ref == o.Ref && (m.Place == model.PlaceDead) == (o.Place == model.PlaceDead)
 }
 
 // unitOf names the unit that a message belongs to: its group, or itself.
-func unitOf(m *broker.StoredMessage) string {
+func unitOf(m *model.StoredMessage) string {
 	if m.LockName != "" {
 		return m.LockName
 	}

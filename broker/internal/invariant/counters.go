@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // placeCounter is a counter of the messages in some places.
@@ -12,7 +13,7 @@ type placeCounter struct {
 	word   string // its display name
 	what   string // what it counts
 	of     func(*broker.Counts) *int64
-	places []broker.Place
+	places []model.Place
 }
 
 const inThatPlace = "messages in that place"
@@ -20,18 +21,18 @@ const inThatPlace = "messages in that place"
 var counters = []placeCounter{
 	{
 		"ready", "ready", inThatPlace, func(c *broker.Counts) *int64 { return &c.Ready },
-		[]broker.Place{broker.PlaceUnread, broker.PlaceBacklog, broker.PlaceBack},
+		[]model.Place{model.PlaceUnread, model.PlaceBacklog, model.PlaceBack},
 	},
-	{"locked", "locked", inThatPlace, func(c *broker.Counts) *int64 { return &c.Locked }, []broker.Place{broker.PlaceHeld}},
-	{"retrying", "retrying", inThatPlace, func(c *broker.Counts) *int64 { return &c.Retrying }, []broker.Place{broker.PlaceRetry}},
-	{"scheduled", "scheduled", inThatPlace, func(c *broker.Counts) *int64 { return &c.Scheduled }, []broker.Place{broker.PlaceScheduled}},
-	{"deferred", "deferred", inThatPlace, func(c *broker.Counts) *int64 { return &c.Deferred }, []broker.Place{broker.PlaceDeferred}},
-	{"dead_letter", "dead_letter", "dead letters", func(c *broker.Counts) *int64 { return &c.DeadLetter }, []broker.Place{broker.PlaceDead}},
-	{"tx", "transmission", "messages in transmission", func(c *broker.Counts) *int64 { return &c.Transmission }, []broker.Place{broker.PlaceTransit}},
-	{"transfer_dead_letter", "transfer_dead_letter", "transfer dead letters", func(c *broker.Counts) *int64 { return &c.TransferDeadLetter }, []broker.Place{broker.PlaceTransDead}},
+	{"locked", "locked", inThatPlace, func(c *broker.Counts) *int64 { return &c.Locked }, []model.Place{model.PlaceHeld}},
+	{"retrying", "retrying", inThatPlace, func(c *broker.Counts) *int64 { return &c.Retrying }, []model.Place{model.PlaceRetry}},
+	{"scheduled", "scheduled", inThatPlace, func(c *broker.Counts) *int64 { return &c.Scheduled }, []model.Place{model.PlaceScheduled}},
+	{"deferred", "deferred", inThatPlace, func(c *broker.Counts) *int64 { return &c.Deferred }, []model.Place{model.PlaceDeferred}},
+	{"dead_letter", "dead_letter", "dead letters", func(c *broker.Counts) *int64 { return &c.DeadLetter }, []model.Place{model.PlaceDead}},
+	{"tx", "transmission", "messages in transmission", func(c *broker.Counts) *int64 { return &c.Transmission }, []model.Place{model.PlaceTransit}},
+	{"transfer_dead_letter", "transfer_dead_letter", "transfer dead letters", func(c *broker.Counts) *int64 { return &c.TransferDeadLetter }, []model.Place{model.PlaceTransDead}},
 }
 
-func (k placeCounter) has(p broker.Place) bool { return slices.Contains(k.places, p) }
+func (k placeCounter) has(p model.Place) bool { return slices.Contains(k.places, p) }
 
 func (c *Checker) counter(k Counter, word string) {
 	if k.Got != k.Want {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Difference is one breach of a rule.
@@ -17,10 +18,10 @@ type Difference struct {
 
 // About is what a difference is about; only what its rule names is filled.
 type About struct {
-	Name    string       // for display: a message's id, number and place, or a counter's name
-	Ref     string       // where the message is stored
-	Place   broker.Place // where it was found
-	Group   string       // lock name
+	Name    string      // for display: a message's id, number and place, or a counter's name
+	Ref     string      // where the message is stored
+	Place   model.Place // where it was found
+	Group   string      // lock name
 	Reader  string
 	Lane    string
 	Counter string
@@ -46,7 +47,7 @@ func (d Difference) String() string {
 }
 
 // RowName returns a display name for a row.
-func RowName(m *broker.StoredMessage) string {
+func RowName(m *model.StoredMessage) string {
 	id := m.MessageID
 	if m.Kind != broker.KindApp {
 		id = fmt.Sprintf("%c of %s", m.Kind, m.Conversation)
@@ -55,6 +56,6 @@ func RowName(m *broker.StoredMessage) string {
 }
 
 // aboutRow is a difference about one row.
-func aboutRow(m *broker.StoredMessage) About {
+func aboutRow(m *model.StoredMessage) About {
 	return About{Name: RowName(m), Ref: m.Ref, Place: m.Place, Group: m.LockName, Reader: m.Holder}
 }

@@ -7,10 +7,11 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Check verifies a whole Snapshot against all rules and returns the violations.
-func Check(s broker.Snapshot) []Difference {
+func Check(s model.Snapshot) []Difference {
 	readers := make(map[string]bool, len(s.Readers))
 	for name := range s.Readers {
 		readers[name] = true
@@ -30,13 +31,13 @@ func Check(s broker.Snapshot) []Difference {
 }
 
 // byMessage sorts rows so that those of one message are adjacent.
-func byMessage(rows []broker.StoredMessage) []*broker.StoredMessage {
-	out := make([]*broker.StoredMessage, len(rows))
+func byMessage(rows []model.StoredMessage) []*model.StoredMessage {
+	out := make([]*model.StoredMessage, len(rows))
 	for i := range rows {
 		out[i] = &rows[i]
 	}
-	slices.SortStableFunc(out, func(a, b *broker.StoredMessage) int {
-		if d := a.Place == broker.PlaceDead; d != (b.Place == broker.PlaceDead) { // dead letters have their own refs
+	slices.SortStableFunc(out, func(a, b *model.StoredMessage) int {
+		if d := a.Place == model.PlaceDead; d != (b.Place == model.PlaceDead) { // dead letters have their own refs
 			if d {
 				return 1
 			}
@@ -50,7 +51,7 @@ func byMessage(rows []broker.StoredMessage) []*broker.StoredMessage {
 // wholeCheck checks the rules that need the entire Snapshot.
 type wholeCheck struct {
 	*Checker
-	s       broker.Snapshot
+	s       model.Snapshot
 	backlog map[string]int // lock name → rows in its backlog
 	dead    map[int64]bool // numbers of dead letters
 }
@@ -116,23 +117,23 @@ func keys[V any](m map[string]V) map[string]int {
 
 // rows checks the rules that depend on the order of rows, or on several rows.
 func (w *wholeCheck) rows() {
-	numbers, last := map[int64]*broker.StoredMessage{}, map[string]int64{}
+	numbers, last := map[int64]*model.StoredMessage{}, map[string]int64{}
 	for i := range w.s.Messages {
 		m := &w.s.Messages[i]
 		w.awake(m)
 		switch m.Place {
-		case broker.PlaceRetained, broker.PlaceTransit, broker.PlaceTransDead:
+		case model.PlaceRetained, model.PlaceTransit, model.PlaceTransDead:
 			continue
-		case broker.PlaceBacklog:
+		case model.PlaceBacklog:
 			w.inBacklog(m, last)
-		case broker.PlaceRetry:
+		case model.PlaceRetry:
 			w.inBacklog(m, last)
 			if _, kept := w.s.Retry[unitOf(m)]; !kept {
 				w.report(PauseKept, aboutRow(m), "a pause", "none")
 			}
-		case broker.PlaceHeld:
+		case model.PlaceHeld:
 			w.inUnit(m)
-		case broker.PlaceDead:
+		case model.PlaceDead:
 			w.dead[m.SequenceNumber] = true
 		}
 		if o := numbers[m.SequenceNumber]; o != nil && !same(o, m) {
@@ -144,9 +145,9 @@ func (w *wholeCheck) rows() {
 	}
 }
 
-func (w *wholeCheck) inBacklog(m *broker.StoredMessage, last map[string]int64) {
+func (w *wholeCheck) inBacklog(m *model.StoredMessage, last map[string]int64) {
 	if m.LockName == "" {
-		if m.Place == broker.PlaceBacklog {
+		if m.Place == model.PlaceBacklog {
 			w.report(Grouped, aboutRow(m), "a group", "none")
 		}
 		return
@@ -171,7 +172,7 @@ func rank(k broker.Kind) broker.Kind {
 	return k
 }
 
-func (w *wholeCheck) inUnit(m *broker.StoredMessage) {
+func (w *wholeCheck) inUnit(m *model.StoredMessage) {
 	r, registered := w.s.Readers[m.Holder]
 	if !registered {
 		return // reported as a separate difference
@@ -179,7 +180,7 @@ func (w *wholeCheck) inUnit(m *broker.StoredMessage) {
 	if l := w.s.Locks[m.LockName]; m.LockName != "" && l.Holder != m.Holder && !slices.Contains(l.Shared, m.Holder) {
 		w.report(HolderHasLock, aboutRow(m), m.Holder, l.Holder)
 	}
-	if unit := unitOf(m); !slices.ContainsFunc(r.Units, func(u broker.UnitSnapshot) bool { return u.Name == unit }) {
+	if unit := unitOf(m); !slices.ContainsFunc(r.Units, func(u model.UnitSnapshot) bool { return u.Name == unit }) {
 		w.report(Recorded, aboutRow(m), unit, "none")
 	}
 }
@@ -189,7 +190,7 @@ func (w *wholeCheck) records() {
 	type holding struct{ unit, holder string }
 	held := map[holding]bool{}
 	for i := range w.s.Messages {
-		if m := &w.s.Messages[i]; m.Place == broker.PlaceHeld {
+		if m := &w.s.Messages[i]; m.Place == model.PlaceHeld {
 			held[holding{unitOf(m), m.Holder}] = true
 		}
 	}
@@ -206,7 +207,7 @@ func (w *wholeCheck) records() {
 func (w *wholeCheck) attempts() {
 	failed := 0
 	for i := range w.s.Messages {
-		if m := &w.s.Messages[i]; m.Place != broker.PlaceDead && m.DeliveryCount+m.PoisonCount+m.Uncertain > 0 {
+		if m := &w.s.Messages[i]; m.Place != model.PlaceDead && m.DeliveryCount+m.PoisonCount+m.Uncertain > 0 {
 			failed++
 		}
 	}
@@ -216,15 +217,15 @@ func (w *wholeCheck) attempts() {
 }
 
 // awake: readers are not left asleep while something can be delivered.
-func (w *wholeCheck) awake(m *broker.StoredMessage) {
+func (w *wholeCheck) awake(m *model.StoredMessage) {
 	if !w.s.Asleep || w.s.Throttled || !w.s.Status.CanReceive() || m.Ended {
 		return
 	}
 	l, locked := w.s.Locks[m.LockName]
 	switch {
-	case m.Place == broker.PlaceBack,
-		m.Place == broker.PlaceUnread && !locked,
-		m.Place == broker.PlaceBacklog && l.Holder == "" && !l.BackingOff && !l.Parked:
+	case m.Place == model.PlaceBack,
+		m.Place == model.PlaceUnread && !locked,
+		m.Place == model.PlaceBacklog && l.Holder == "" && !l.BackingOff && !l.Parked:
 		w.report(Awake, aboutRow(m), "awake", "asleep")
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 )
 
 // completed is what a shell is told when Tab is pressed at the end of line.
@@ -62,14 +62,14 @@ func TestCompletionKnowsTheNames(t *testing.T) {
 }
 
 // publish tells of a host that serves a queue, without one.
-func (s cli) publish(m broker.MonitorReport) {
+func (s cli) publish(m model.MonitorReport) {
 	s.t.Helper()
 	c, err := cmdutil.Connect(s.t.Context(), cmdutil.ConnectOptions{URL: s.redis, Namespace: s.ns})
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer c.Close()
-	if err := c.Client.Broker().PublishHost(s.t.Context(), broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{m}}, time.Hour); err != nil {
+	if err := c.Client.Broker().PublishHost(s.t.Context(), model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{m}}, time.Hour); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -77,7 +77,7 @@ func (s cli) publish(m broker.MonitorReport) {
 // TestCompletionKnowsPlugins that hosts serve, for whatever command or flag is to take one.
 func TestCompletionKnowsPlugins(t *testing.T) {
 	s := newCLI(t)
-	s.publish(broker.MonitorReport{Queue: "hooks", Plugin: "triage"})
+	s.publish(model.MonitorReport{Queue: "hooks", Plugin: "triage"})
 	t.Setenv("PARLEY_REDIS", s.redis)
 	t.Setenv("PARLEY_NAMESPACE", s.ns)
 	d := (&app{getenv: os.Getenv}).deps()

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -60,7 +60,7 @@ func TestDatabaseFromMigrationToReplay(t *testing.T) {
 	})
 	wantContains(t, s.must("database", "list").out, `"stuck_rows":1`)
 	wantContains(t, s.must("doctor", "-f", file).out, "up to 20 (1 host with 20) of ")
-	second := broker.HostReport{Name: "second", Monitors: []broker.MonitorReport{{Queue: "other"}}}
+	second := model.HostReport{Name: "second", Monitors: []model.MonitorReport{{Queue: "other"}}}
 	b, err := redisbroker.Open(t.Context(), redisbroker.Options{URL: s.redis, Namespace: s.ns})
 	if err == nil {
 		err = errors.Join(b.PublishHost(t.Context(), second, time.Hour), b.Close())

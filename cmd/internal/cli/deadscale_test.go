@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -50,7 +51,7 @@ func newDeadScale(t *testing.T, n int) *deadScale {
 // die makes n dead letters of some kinds, each with an error of its own.
 func (f *deadScale) die(n int) {
 	f.t.Helper()
-	r, err := f.b.OpenReader(f.t.Context(), "hooks", broker.ReaderOptions{Slots: 200, Limit: 1000, HostName: "dying"})
+	r, err := f.b.OpenReader(f.t.Context(), "hooks", model.ReaderOptions{Slots: 200, Limit: 1000, HostName: "dying"})
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -71,18 +72,18 @@ func (f *deadScale) die(n int) {
 		if _, err := f.b.Send(f.t.Context(), "hooks", msgs...); err != nil {
 			f.t.Fatal(err)
 		}
-		rep, err := r.Turn(f.t.Context(), broker.TurnRequest{Free: free, Empty: len(free), Top: 1})
+		rep, err := r.Turn(f.t.Context(), model.TurnRequest{Free: free, Empty: len(free), Top: 1})
 		if err != nil {
 			f.t.Fatal(err)
 		}
-		settle := make([]broker.Settlement, len(rep.Units))
+		settle := make([]model.Settlement, len(rep.Units))
 		for i, u := range rep.Units {
-			settle[i] = broker.Settlement{
-				Unit: u, Verdict: broker.VerdictDeadLetter, Reason: []string{"NoPrice", "NoAddress", "Refused"}[(died+i)%3],
-				Description: fmt.Sprintf("article %d of order %d", i, died), Ran: &broker.Ran{Digest: strings.Repeat("ab", 32)},
+			settle[i] = model.Settlement{
+				Unit: u, Verdict: model.VerdictDeadLetter, Reason: []string{"NoPrice", "NoAddress", "Refused"}[(died+i)%3],
+				Description: fmt.Sprintf("article %d of order %d", i, died), Ran: &model.Ran{Digest: strings.Repeat("ab", 32)},
 			}
 		}
-		if _, err := r.Turn(f.t.Context(), broker.TurnRequest{Settle: settle}); err != nil {
+		if _, err := r.Turn(f.t.Context(), model.TurnRequest{Settle: settle}); err != nil {
 			f.t.Fatal(err)
 		}
 		died += len(settle)
@@ -91,7 +92,7 @@ func (f *deadScale) die(n int) {
 
 // deliver sends and commits messages of the same queue until stop is called, which returns the longest time that one took.
 func (f *deadScale) deliver() (stop func() time.Duration) {
-	r, err := f.b.OpenReader(f.t.Context(), "hooks", broker.ReaderOptions{Slots: 1, Limit: 1000, HostName: "going-on"})
+	r, err := f.b.OpenReader(f.t.Context(), "hooks", model.ReaderOptions{Slots: 1, Limit: 1000, HostName: "going-on"})
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -99,7 +100,7 @@ func (f *deadScale) deliver() (stop func() time.Duration) {
 	go func() {
 		worst := time.Duration(0)
 		defer func() { done <- worst }()
-		var settle []broker.Settlement
+		var settle []model.Settlement
 		for {
 			select {
 			case <-end:
@@ -114,7 +115,7 @@ func (f *deadScale) deliver() (stop func() time.Duration) {
 					return
 				}
 			}
-			rep, err := r.Turn(f.t.Context(), broker.TurnRequest{Settle: settle, Free: []int{0}, Empty: 1, Top: 1})
+			rep, err := r.Turn(f.t.Context(), model.TurnRequest{Settle: settle, Free: []int{0}, Empty: 1, Top: 1})
 			if err != nil {
 				f.t.Errorf("receive beside it: %v", err)
 				return
@@ -122,7 +123,7 @@ func (f *deadScale) deliver() (stop func() time.Duration) {
 			f.moved.Add(int64(len(settle)))
 			settle = settle[:0]
 			for _, u := range rep.Units {
-				settle = append(settle, broker.Settlement{Unit: u, Verdict: broker.VerdictCommit})
+				settle = append(settle, model.Settlement{Unit: u, Verdict: model.VerdictCommit})
 			}
 			worst = max(worst, time.Since(began))
 		}
@@ -241,7 +242,7 @@ func (f *deadScale) pageCost(from int64) int {
 		return n
 	}
 	before, told := sent(), 0
-	err := f.b.WalkDead(f.t.Context(), "hooks", broker.DeadLetterWalk{From: from, Most: 100, Bodies: true}, func(*broker.Message) bool { told++; return true })
+	err := f.b.WalkDead(f.t.Context(), "hooks", model.DeadLetterWalk{From: from, Most: 100, Bodies: true}, func(*broker.Message) bool { told++; return true })
 	if err != nil || told != 100 {
 		f.t.Fatalf("%d dead letters from %d on: %v", told, from, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -141,7 +142,7 @@ func (f *deploying) change(i int) {
 		before := f.now
 		f.deploy(variant(startTrap(), "t"+strconv.Itoa(i)), "deployed")
 		redistest.Eventually(f.t, "both hosts to refuse a version", func() bool {
-			return f.onBoth(func(m *broker.MonitorReport) bool { return m.Refused == f.now && m.Digest == before })
+			return f.onBoth(func(m *model.MonitorReport) bool { return m.Refused == f.now && m.Digest == before })
 		})
 		f.rollBack()
 		if f.now != before {
@@ -151,7 +152,7 @@ func (f *deploying) change(i int) {
 		f.rollBack()
 	}
 	redistest.Eventually(f.t, "both hosts to run the version", func() bool {
-		return f.onBoth(func(m *broker.MonitorReport) bool { return m.Digest == f.now })
+		return f.onBoth(func(m *model.MonitorReport) bool { return m.Digest == f.now })
 	})
 }
 
@@ -185,7 +186,7 @@ func (f *deploying) changed(status string, args ...string) string {
 }
 
 // monitors are those of the hosts that live.
-func (f *deploying) monitors() (all []broker.MonitorReport) {
+func (f *deploying) monitors() (all []model.MonitorReport) {
 	f.t.Helper()
 	hosts, err := f.b.ListHosts(f.t.Context())
 	if err != nil {
@@ -202,9 +203,9 @@ func (f *deploying) monitors() (all []broker.MonitorReport) {
 }
 
 // onBoth reports whether something holds of both hosts.
-func (f *deploying) onBoth(holds func(m *broker.MonitorReport) bool) bool {
+func (f *deploying) onBoth(holds func(m *model.MonitorReport) bool) bool {
 	all := f.monitors()
-	return len(all) == len(f.hosts) && !slices.ContainsFunc(all, func(m broker.MonitorReport) bool { return !holds(&m) })
+	return len(all) == len(f.hosts) && !slices.ContainsFunc(all, func(m model.MonitorReport) bool { return !holds(&m) })
 }
 
 // killOne kills the first host as it works, and starts it again.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 )
 
 func TestADialogIsFoundByItsGroup(t *testing.T) {
@@ -34,11 +34,11 @@ func TestADialogIsFoundByItsGroup(t *testing.T) {
 	if len(held) != 1 || held[0]["conversation_group_id"] != name {
 		t.Fatalf("received %v", held)
 	}
-	got, err := c.Broker().Receive(t.Context(), "web", broker.ReceiveOptions{Group: name, Max: 1, Wait: time.Minute})
+	got, err := c.Broker().Receive(t.Context(), "web", model.ReceiveOptions{Group: name, Max: 1, Wait: time.Minute})
 	if err != nil || len(got) != 1 {
 		t.Fatal(got, err)
 	}
-	commit := broker.Settlement{Verdict: broker.VerdictCommit, Unit: got[0].Unit, Effects: []broker.Effect{{Kind: broker.EffectPutState, Key: "total", Value: []byte("40")}}}
+	commit := model.Settlement{Verdict: model.VerdictCommit, Unit: got[0].Unit, Effects: []model.Effect{{Kind: model.EffectPutState, Key: "total", Value: []byte("40")}}}
 	if _, err := c.Broker().Settle(t.Context(), "web", got[0].Token, commit); err != nil {
 		t.Fatal(err)
 	}

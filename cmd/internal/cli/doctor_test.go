@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -54,7 +54,7 @@ func TestDoctorAsksForAMemoryLimit(t *testing.T) {
 	}
 	defer b.Close()
 	for _, isDefault := range []bool{false, true} {
-		report := broker.HostReport{Name: "one:1", Monitors: []broker.MonitorReport{{Queue: "q", DefaultBudget: isDefault}}}
+		report := model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{{Queue: "q", DefaultBudget: isDefault}}}
 		if err := b.PublishHost(t.Context(), report, time.Hour); err != nil {
 			t.Fatal(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"parley/cmd/internal/cli/plugincmd"
 	"parley/cmd/internal/cli/term"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/manifest"
 	"parley/internal/runner/meter"
 )
@@ -52,7 +53,7 @@ func exampleQueue(at time.Time) broker.QueueInfo {
 		},
 		EntriesLost: 1, Open: 2, Ended: 3, Services: []string{"//shop/Inventory"}, Readers: 4, Bytes: 1234, DeadReasons: []broker.ReasonCount{{Reason: "NoPrice", Now: 2, Ever: 3}},
 		Transmit: []broker.TransmitInfo{{Target: "//shop/Web", Waiting: 7, Status: "target queue disabled", NextTry: at}},
-		Disabled: &broker.Disabled{Since: at, Reason: broker.DisabledByPoison, Failures: 5, SequenceNumber: 7, MessageID: "id-7", LastError: "Trap: unreachable"},
+		Disabled: &broker.Disabled{Since: at, Reason: model.DisabledByPoison, Failures: 5, SequenceNumber: 7, MessageID: "id-7", LastError: "Trap: unreachable"},
 		Oldest:   at, Holders: []broker.Holder{{Name: "anna@web1", Messages: 2, Since: at, Until: at}},
 		Parked: 2, ParkedFirst: []broker.ParkedGroup{{SessionID: "s", DeadLetters: []int64{1, 2}, Waiting: 3}},
 	}
@@ -131,8 +132,8 @@ func examplesOfHosts(at time.Time) []any {
 	return []any{
 		api.Finding{Check: "eviction", Level: "ok", Value: "noeviction", Advice: ""},
 		api.QueueMonitor{Time: api.Time(at), Name: "inventory", Status: "active", Readers: 4, Counts: api.Counts{Ready: 1}, PerSecond: &rate, Activation: api.NewActivation([]api.HostMonitor{
-			api.NewHostMonitor("one:1", &broker.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}),
-			api.NewHostMonitor("two:2", &broker.MonitorReport{
+			api.NewHostMonitor("one:1", &model.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}),
+			api.NewHostMonitor("two:2", &model.MonitorReport{
 				Queue: "inventory", Plugin: "p", State: "RECEIVES_OCCURRING", Off: true, Paused: true, MaxReaders: 4, Readers: 2, Slots: 3, Running: 3,
 				Waiting: 9, ReadersStarted: 5, ReadersStopped: 3, LimitReached: 1, Errors: 2, LeaseLosses: 1, Units: 10, Committed: 4, RolledBack: 3,
 				DeadLettered: 2, Lost: 1, LastError: "x", LastActivated: at, LastEmpty: at, Digest: "00", Refused: "01", Refusal: "it does not start",
@@ -147,12 +148,12 @@ func examplesOfHosts(at time.Time) []any {
 		hostcmd.DevJSON{Step: "attempt", Time: api.Time(at), Redis: "", Plugin: "p", SHA256: "00", Queue: "inventory", Number: 7, ID: "id-7", Delivery: 2, Outcome: "committed", Text: "", Staged: []string{"sent to billing"}, Logs: []string{"hello"}},
 		api.Deployed{Plugin: "p", SHA256: "01", Before: "00", Status: "deployed", Hosts: []api.HostVersion{{Host: "one:1", SHA256: "00", Refused: "01", Refusal: "it does not start"}}, Added: []string{"queue:a"}, Dropped: []string{}, Module: "p.wasm"},
 		api.Principal{Name: "ci", Role: api.RoleDeploy, Scopes: []string{}, Plugins: []string{"p"}},
-		api.NewPluginVersion(&broker.Deployment{Plugin: "p", Digest: "01"}, &broker.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
-		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: api.NewTrial(&broker.Deployment{
-			Plugin: "p", Digest: "01", Canary: broker.Canary{Digest: "02", Share: 0.1},
-		}, &broker.Trial{Canary: broker.Tally{Units: 40, Failed: 2}, Current: broker.Tally{Units: 360}})},
-		api.NewTrial(&broker.Deployment{Plugin: "p", Digest: "01", Shadow: "02"}, &broker.Trial{
-			Compared: 9, Different: 3, LeftOut: 1, Differences: map[string]broker.FieldDifference{"effects[0].body.total": {Count: 3, Queue: "inventory", SequenceNumber: 17}},
+		api.NewPluginVersion(&model.Deployment{Plugin: "p", Digest: "01"}, &model.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
+		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: api.NewTrial(&model.Deployment{
+			Plugin: "p", Digest: "01", Canary: model.Canary{Digest: "02", Share: 0.1},
+		}, &model.Trial{Canary: model.Tally{Units: 40, Failed: 2}, Current: model.Tally{Units: 360}})},
+		api.NewTrial(&model.Deployment{Plugin: "p", Digest: "01", Shadow: "02"}, &model.Trial{
+			Compared: 9, Different: 3, LeftOut: 1, Differences: map[string]model.FieldDifference{"effects[0].body.total": {Count: 3, Queue: "inventory", SequenceNumber: 17}},
 		}),
 		exampleInspect(guest.Info{
 			Digest: "00", Size: 8, Memory: meter.Memory{Min: 1, Max: 2}, Imports: []meter.Import{{Module: "parley_v1", Name: "log", Kind: meter.Func}},

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 )
 
 func TestTheFilterVersion(t *testing.T) {
@@ -19,7 +19,7 @@ func TestTheFilterVersion(t *testing.T) {
 	defer c.Close()
 	for _, id := range []string{"600d", "bad0"} {
 		s.must("job", "start", "reports", "--id", id, "--body", "x")
-		failure := broker.Settlement{Verdict: broker.VerdictDeadLetter, Ran: &broker.Ran{Digest: strings.Repeat(id, 16)}}
+		failure := model.Settlement{Verdict: model.VerdictDeadLetter, Ran: &model.Ran{Digest: strings.Repeat(id, 16)}}
 		if _, err := c.Broker().Settle(t.Context(), "reports", s.lockJob(), failure); err != nil {
 			t.Fatal(err)
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 )
 
 const jobQueues = "queues: [{name: reports, jobs: {}}, {name: plain}]\n"
@@ -100,17 +100,17 @@ func TestPurgeAndDeleteWarnOfTheUndoStepsThatTheySkip(t *testing.T) {
 	}
 }
 
-func beginWorkflow(t *testing.T, b broker.Readers) {
-	reader, err := b.OpenReader(t.Context(), "reports", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute})
+func beginWorkflow(t *testing.T, b model.Readers) {
+	reader, err := b.OpenReader(t.Context(), "reports", model.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
-	reply, err := reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+	reply, err := reader.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	if err != nil || len(reply.Units) != 1 {
 		t.Fatalf("received %+v, %v", reply, err)
 	}
-	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte("page"), Pages: 1, Digest: "v1"}}
-	_, err = reader.Turn(t.Context(), broker.TurnRequest{Settle: []broker.Settlement{{Unit: reply.Units[0], Effects: []broker.Effect{page}}}, Top: 1})
+	page := model.Effect{Kind: model.EffectJournal, Journal: &model.JournalCommit{Page: []byte("page"), Pages: 1, Digest: "v1"}}
+	_, err = reader.Turn(t.Context(), model.TurnRequest{Settle: []model.Settlement{{Unit: reply.Units[0], Effects: []model.Effect{page}}}, Top: 1})
 	if err = errors.Join(err, reader.Close(t.Context())); err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,13 +21,13 @@ func TestPM_3_real_failures(t *testing.T) {
 	}
 	const long = "30s" // no other limit may be reached before the one that is meant
 	ways := []struct{ letter, reason, time string }{
-		{"u", broker.ReasonTrap, long},
-		{"l", broker.ReasonDeadlineExceeded, "50ms"},
-		{"r", broker.ReasonStackOverflow, long},
-		{"g", broker.ReasonMemoryLimit, long},
-		{"e", broker.ReasonEffectLimit, long},
-		{"h", broker.ReasonHostCallLimit, long},
-		{"3", broker.ReasonHandlerError, long},
+		{"u", model.ReasonTrap, long},
+		{"l", model.ReasonDeadlineExceeded, "50ms"},
+		{"r", model.ReasonStackOverflow, long},
+		{"g", model.ReasonMemoryLimit, long},
+		{"e", model.ReasonEffectLimit, long},
+		{"h", model.ReasonHostCallLimit, long},
+		{"3", model.ReasonHandlerError, long},
 	}
 	var queues, services, plugins strings.Builder
 	for i, w := range ways {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 )
 
 func TestAPurgeSaysWhatItLeaves(t *testing.T) {
@@ -23,9 +23,9 @@ func TestAPurgeSaysWhatItLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	received, err := c.Client.Broker().Receive(t.Context(), "carts", broker.ReceiveOptions{})
+	received, err := c.Client.Broker().Receive(t.Context(), "carts", model.ReceiveOptions{})
 	if err == nil {
-		_, err = c.Client.Broker().Settle(t.Context(), "carts", received[0].Token, broker.Settlement{Unit: received[0].Unit, Verdict: broker.VerdictDefer})
+		_, err = c.Client.Broker().Settle(t.Context(), "carts", received[0].Token, model.Settlement{Unit: received[0].Unit, Verdict: model.VerdictDefer})
 	}
 	if err != nil {
 		t.Fatal(err)

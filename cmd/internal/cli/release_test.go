@@ -20,6 +20,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/server/remote"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -87,7 +88,7 @@ func (p *project) file(versions string, edits ...string) string {
 }
 
 // state returns the versions that Redis has at one moment, and the deployments that have a trial.
-func (p *project) state() (versions string, trials []broker.Deployment) {
+func (p *project) state() (versions string, trials []model.Deployment) {
 	p.t.Helper()
 	all, err := p.broker.Deployments(p.t.Context())
 	if err != nil {
@@ -333,7 +334,7 @@ func TestAKilledReleaseIsWholeOrNothing(t *testing.T) {
 		}
 		killedAt[last.Load().(string)] = true
 		versions, trials := p.state()
-		if versions != old || slices.ContainsFunc(trials, func(d broker.Deployment) bool { return d.TrialDeadline.IsZero() || !d.IsStaged() }) {
+		if versions != old || slices.ContainsFunc(trials, func(d model.Deployment) bool { return d.TrialDeadline.IsZero() || !d.IsStaged() }) {
 			t.Fatalf("killed before request %d: got versions %s, and the trials %+v", n, versions, trials)
 		}
 		p.release("deploy", "-f", file)

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/model"
 )
 
 // twentyDeadLetters gives hooks 20 dead letters, of which every other one has the property odd.
@@ -62,8 +63,8 @@ func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	odd := broker.ResubmitOptions{Rate: 1, Wanted: func(m *broker.Message) bool { return m.Properties["odd"] == "true" }}
-	if err := c.Broker().ResubmitMany(ctx, &job, odd, func(int64, broker.Receipt, error) { interrupt() }); err == nil {
+	odd := model.ResubmitOptions{Rate: 1, Wanted: func(m *broker.Message) bool { return m.Properties["odd"] == "true" }}
+	if err := c.Broker().ResubmitMany(ctx, &job, odd, func(int64, model.Receipt, error) { interrupt() }); err == nil {
 		t.Fatal("the job was not interrupted")
 	}
 	s.refused(3, words("deadletter resubmit hooks --resume"), "start a new one")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -166,24 +167,24 @@ func (f *deadScale) sendInVain(queue string, n int) {
 	if _, err := f.b.Send(f.t.Context(), "hooks", broker.Outgoing{}); err != nil {
 		f.t.Fatal(err)
 	}
-	r, err := f.b.OpenReader(f.t.Context(), "hooks", broker.ReaderOptions{Slots: 1, Limit: 1, HostName: "in-vain"})
+	r, err := f.b.OpenReader(f.t.Context(), "hooks", model.ReaderOptions{Slots: 1, Limit: 1, HostName: "in-vain"})
 	if err != nil {
 		f.t.Fatal(err)
 	}
 	defer func() { _ = r.Close(f.t.Context()) }()
-	rep, err := r.Turn(f.t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+	rep, err := r.Turn(f.t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 	if err != nil || len(rep.Units) != 1 {
 		f.t.Fatalf("%d units, %v", len(rep.Units), err)
 	}
-	s := broker.Settlement{Unit: rep.Units[0], Verdict: broker.VerdictCommit}
+	s := model.Settlement{Unit: rep.Units[0], Verdict: model.VerdictCommit}
 	for i := range n {
 		m := broker.Outgoing{MessageID: fmt.Sprint("m", i)}
 		if err := m.SetProperty("n", i); err != nil {
 			f.t.Fatal(err)
 		}
-		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: m})
+		s.Effects = append(s.Effects, model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: m})
 	}
-	if _, err := r.Turn(f.t.Context(), broker.TurnRequest{Settle: []broker.Settlement{s}}); err != nil {
+	if _, err := r.Turn(f.t.Context(), model.TurnRequest{Settle: []model.Settlement{s}}); err != nil {
 		f.t.Fatal(err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -38,7 +38,7 @@ func TestEveryCheckFindsALostModule(t *testing.T) {
 		for _, args := range []string{"audit", "audit t-a", "doctor", "apply --dry-run --check-plugins -f " + file, "namespace export " + export} {
 			_ = os.Remove(export)
 			r := d.run(strings.Fields(args)...)
-			isNamed := code != nil && strings.Contains(r.out+r.err, broker.ShortDigest(sha256Of(code)))
+			isNamed := code != nil && strings.Contains(r.out+r.err, model.ShortDigest(sha256Of(code)))
 			if _, err := os.Stat(export); (r.code != 0) != (code != nil) || code != nil && (!isNamed || err == nil) {
 				t.Errorf("%s, with a lost module %v: got %+v", args, code != nil, r)
 			}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestChecksCountTheStoredSecretsThatTheirKeysCannotOpen(t *testing.T) {
@@ -47,7 +47,7 @@ func TestChecksCountTheStoredSecretsThatTheirKeysCannotOpen(t *testing.T) {
 	b := h.openAdmin().Client().Broker()
 	was, _ := b.Deployment(t.Context(), "t-b")
 	damaged, sealed := was, was.Own.Secrets["A"]
-	damaged.Own = &broker.OwnValues{Stamp: "damaged", Secrets: map[string][]byte{"A": sealed[:len(sealed)-1]}}
+	damaged.Own = &model.OwnValues{Stamp: "damaged", Secrets: map[string][]byte{"A": sealed[:len(sealed)-1]}}
 	if _, err := b.ChangeDeployment(t.Context(), was, damaged); err != nil {
 		t.Fatal(err)
 	}

@@ -8,12 +8,11 @@ import (
 	"time"
 
 	"github.com/rivo/uniseg"
-
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -70,7 +69,7 @@ func TestCommandsFitTheTerminal(t *testing.T) {
 		s.must("receive", queue, "--settle", "dead-letter", "--description", reason)
 		s.must("deadletter", "resubmit", queue, "1")
 	}
-	s.publish(broker.MonitorReport{Queue: longQueue + "a", Plugin: longQueue + "plugin", State: "RECEIVES_OCCURRING", LastActivated: time.Now(), LastError: reason})
+	s.publish(model.MonitorReport{Queue: longQueue + "a", Plugin: longQueue + "plugin", State: "RECEIVES_OCCURRING", LastActivated: time.Now(), LastError: reason})
 	file := writeFile(t, "f.yaml", longQueues)
 	for _, line := range []string{
 		"apply --dry-run -f " + file, "queue list", "queue show " + longQueue + "b", "queue show " + wideQueue, "peek " + wideQueue, "peek " + longQueue + "a",

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // webhooks sends every real body and a truncated one, and prints the dead letters by reason.
@@ -47,6 +48,6 @@ func (d *demo) webhooks(ctx context.Context) error {
 		d.say("   %3d in the dead-letter queue: %s", byReason[reason], reason)
 	}
 	d.check("the routed messages", routed.Counts.Total, routable)
-	d.check("the dead letters", byReason, map[string]int{"NoRepository": len(bodies) - routable, broker.ReasonMaxDeliveryCount: 1})
+	d.check("the dead letters", byReason, map[string]int{"NoRepository": len(bodies) - routable, model.ReasonMaxDeliveryCount: 1})
 	return nil
 }

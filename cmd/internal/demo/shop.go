@@ -11,6 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 )
 
@@ -70,7 +71,7 @@ func (d *demo) trace(ctx context.Context) error {
 }
 
 func (d *demo) endWithError(ctx context.Context) error {
-	if err := d.broker.End(ctx, d.poisoned.Conversation, broker.Ending{Code: 127, Text: "Unable to process message."}, timeout); err != nil {
+	if err := d.broker.End(ctx, d.poisoned.Conversation, model.Ending{Code: 127, Text: "Unable to process message."}, timeout); err != nil {
 		return err
 	}
 	heard, err := d.receive(ctx)
@@ -96,7 +97,7 @@ func (d *demo) deployFix(ctx context.Context) error {
 		return err
 	}
 	reply, err := d.receive(ctx)
-	d.head("5. A fix that declines obsolete parts is deployed as version %s, with no restart.", broker.ShortDigest(rollout.Deployed.SHA256))
+	d.head("5. A fix that declines obsolete parts is deployed as version %s, with no restart.", model.ShortDigest(rollout.Deployed.SHA256))
 	d.say("   The queue is enabled, and the waiting request gets its reply: %s", reply.Body)
 	d.check("the reply", string(reply.Body), `{"part":"shaft-2","granted":false,"left":0}`)
 	return err
@@ -116,7 +117,7 @@ func (d *demo) cronTimer(ctx context.Context) error {
 		d.say("   It receives a DialogTimer at %s.", timer.EnqueuedAt.Local().Format(time.TimeOnly))
 		d.check("the timer's message", []any{timer.Type, timer.Conversation}, []any{broker.TypeDialogTimer, d.waiting.Handle})
 	}
-	return d.broker.End(ctx, d.waiting.Handle, broker.Ending{}, timeout)
+	return d.broker.End(ctx, d.waiting.Handle, model.Ending{}, timeout)
 }
 
 // request begins a dialog, and sends obsoleteRequest in a new trace.
@@ -133,14 +134,14 @@ func (d *demo) request(ctx context.Context) (own broker.Endpoint, err error) {
 
 // receive takes and commits the workstation's next message.
 func (d *demo) receive(ctx context.Context) (broker.Message, error) {
-	got, err := d.broker.Receive(ctx, workstations, broker.ReceiveOptions{Max: 1, Top: 1, Wait: timeout})
+	got, err := d.broker.Receive(ctx, workstations, model.ReceiveOptions{Max: 1, Top: 1, Wait: timeout})
 	if err != nil {
 		return broker.Message{}, err
 	}
 	if len(got) == 0 {
 		return broker.Message{}, fmt.Errorf("no message came to %s in %v", workstations, timeout)
 	}
-	settled, err := d.broker.Settle(ctx, workstations, got[0].Token, broker.Settlement{Unit: got[0].Unit, Verdict: broker.VerdictCommit})
+	settled, err := d.broker.Settle(ctx, workstations, got[0].Token, model.Settlement{Unit: got[0].Unit, Verdict: model.VerdictCommit})
 	if err == nil {
 		err = settled.Err
 	}

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 )
 
@@ -82,8 +83,8 @@ func TestANewRustPluginHasWASI(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		unit := &broker.Unit{Messages: []broker.Message{{Kind: broker.KindApp}}}
-		if result := plugin.Run(t.Context(), &host.Invocation{Unit: unit, Attempt: 1, Now: time.Now}); result.Settlement.Verdict != broker.VerdictCommit {
+		unit := &model.Unit{Messages: []broker.Message{{Kind: broker.KindApp}}}
+		if result := plugin.Run(t.Context(), &host.Invocation{Unit: unit, Attempt: 1, Now: time.Now}); result.Settlement.Verdict != model.VerdictCommit {
 			t.Fatalf("got %+v", result)
 		}
 	}

@@ -5,17 +5,18 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Template is what a host publishes of a plugin template. A plugin that it has not loaded is in no heartbeat, so this stands in for it.
 type Template struct {
-	Host         string               `json:"-"`
-	LacksRoom    bool                 `json:"-"` // for the plugin that TemplatesFor was asked about
-	Name         string               `json:"name"`
-	MaxReaders   int                  `json:"max_readers"`
-	Limits       broker.AttemptLimits `json:"limits"`                 // of time and memory
-	Capabilities []string             `json:"capabilities,omitempty"` // with its own name in the place of a plugin's
-	Keys         [][]byte             `json:"keys,omitempty"`         // the public halves of secret_key and previous_secret_key, in each spelling
+	Host         string              `json:"-"`
+	LacksRoom    bool                `json:"-"` // for the plugin that TemplatesFor was asked about
+	Name         string              `json:"name"`
+	MaxReaders   int                 `json:"max_readers"`
+	Limits       model.AttemptLimits `json:"limits"`                 // of time and memory
+	Capabilities []string            `json:"capabilities,omitempty"` // with its own name in the place of a plugin's
+	Keys         [][]byte            `json:"keys,omitempty"`         // the public halves of secret_key and previous_secret_key, in each spelling
 
 	Plans    map[string]Template `json:"plans,omitempty"`    // each with MaxReaders and Limits
 	Webhooks map[string]string   `json:"webhooks,omitempty"` // those that the host serves, each with the name of its secret

@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // CallbackPath is where the provider sends the browser back to, below the console's own path.
@@ -91,7 +92,7 @@ func (r *Rule) check() error {
 		}
 	}
 	for _, entity := range r.Entities {
-		if broker.ParsePath(entity).Sub != broker.SubNone || broker.CheckEntityName(strings.ReplaceAll(entity, "*", "x")) != nil {
+		if broker.ParsePath(entity).Sub != broker.SubNone || model.CheckEntityName(strings.ReplaceAll(entity, "*", "x")) != nil {
 			return fmt.Errorf("the entity %q must name queues, topics or subscriptions, with * as the only wildcard", entity)
 		}
 	}

@@ -17,16 +17,17 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // memoryStore is a Store that can fail or hang. Tests use it only while the recorder's goroutine is blocked.
 type memoryStore struct {
 	Store
 	trouble func(context.Context) error // nil: none
-	logs    map[string][]broker.ActivityEntry
-	points  map[string]broker.PluginPoint
+	logs    map[string][]model.ActivityEntry
+	points  map[string]model.PluginPoint
 
-	usage      broker.PluginUsage // of all plugins
+	usage      model.PluginUsage // of all plugins
 	lastBatch  int64
 	losesReply bool // of AddUsage
 }
@@ -40,7 +41,7 @@ func (s *memoryStore) check(ctx context.Context) error {
 
 func (s *memoryStore) Now(context.Context) (time.Time, error) { return time.Now(), nil }
 
-func (s *memoryStore) Append(ctx context.Context, logName string, _ int64, entries []broker.ActivityEntry) (int, error) {
+func (s *memoryStore) Append(ctx context.Context, logName string, _ int64, entries []model.ActivityEntry) (int, error) {
 	if err := s.check(ctx); err != nil {
 		return 0, err
 	}
@@ -48,7 +49,7 @@ func (s *memoryStore) Append(ctx context.Context, logName string, _ int64, entri
 	return len(entries), nil
 }
 
-func (s *memoryStore) PutPoints(ctx context.Context, _, writer string, points []broker.PluginPoint) error {
+func (s *memoryStore) PutPoints(ctx context.Context, _, writer string, points []model.PluginPoint) error {
 	if err := s.check(ctx); err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (s *memoryStore) PutPoints(ctx context.Context, _, writer string, points []
 	return nil
 }
 
-func (s *memoryStore) Points(_ context.Context, _ string, r broker.HistoryResolution, start time.Time) (points []broker.PluginPoint, _ error) {
+func (s *memoryStore) Points(_ context.Context, _ string, r model.HistoryResolution, start time.Time) (points []model.PluginPoint, _ error) {
 	for _, p := range s.points {
 		if p.Resolution == r && !p.Start.Before(start) {
 			points = append(points, p)
@@ -68,7 +69,7 @@ func (s *memoryStore) Points(_ context.Context, _ string, r broker.HistoryResolu
 }
 
 func start(t *testing.T) (*memoryStore, host.Recorder) {
-	s := &memoryStore{logs: map[string][]broker.ActivityEntry{}, points: map[string]broker.PluginPoint{}}
+	s := &memoryStore{logs: map[string][]model.ActivityEntry{}, points: map[string]model.PluginPoint{}}
 	r := Start(Options{Store: s, Storage: DefaultStorage, Redact: strings.NewReplacer("hunter2", "***").Replace, Log: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { r.Close(context.Background()) })
 	return s, r.Plugin("p", "q")
@@ -77,7 +78,7 @@ func start(t *testing.T) (*memoryStore, host.Recorder) {
 func (s *memoryStore) detail(t *testing.T, resolution int) api.PluginDetail {
 	time.Sleep(statsInterval + time.Second)
 	synctest.Wait()
-	h, err := ReadHistory(t.Context(), s, "p", broker.HistoryResolutions()[resolution], func(string) bool { return true })
+	h, err := ReadHistory(t.Context(), s, "p", model.HistoryResolutions()[resolution], func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,11 +86,11 @@ func (s *memoryStore) detail(t *testing.T, resolution int) api.PluginDetail {
 }
 
 func invocation(digest string, attempt int) *host.Invocation {
-	return &host.Invocation{Queue: "q", Digest: digest, Attempt: attempt, Unit: &broker.Unit{Messages: []broker.Message{{MessageID: "m"}}}}
+	return &host.Invocation{Queue: "q", Digest: digest, Attempt: attempt, Unit: &model.Unit{Messages: []broker.Message{{MessageID: "m"}}}}
 }
 
-func ended(verdict broker.Verdict, took time.Duration) *host.Result {
-	return &host.Result{Settlement: broker.Settlement{Verdict: verdict}, Elapsed: took}
+func ended(verdict model.Verdict, took time.Duration) *host.Result {
+	return &host.Result{Settlement: model.Settlement{Verdict: verdict}, Elapsed: took}
 }
 
 func TestPercentilesAreNearTheExactOnes(t *testing.T) {
@@ -115,11 +116,11 @@ func TestHistoryIsByVersionAndTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, p := start(t)
 		for range 30 {
-			p.Ended(invocation("old", 1), ended(broker.VerdictCommit, time.Millisecond))
+			p.Ended(invocation("old", 1), ended(model.VerdictCommit, time.Millisecond))
 		}
 		time.Sleep(time.Minute)
-		p.Ended(invocation("new", 1), ended(broker.VerdictRollback, time.Second))
-		p.Ended(invocation("new", 1), ended(broker.VerdictRelease, time.Hour))
+		p.Ended(invocation("new", 1), ended(model.VerdictRollback, time.Second))
+		p.Ended(invocation("new", 1), ended(model.VerdictRelease, time.Hour))
 		d := s.detail(t, 0)
 		latest, older := d.Versions[0], d.Versions[1]
 		if latest.SHA256 != "new" || latest.Points[59].FailureRate() != 1 || latest.Total.Attempts != 1 || older.Points[55].PerSecond != 2 || older.Points[59].Attempts != 0 {
@@ -150,7 +151,7 @@ func TestAnOutageDelaysNoAttemptAndItsDropsAreCounted(t *testing.T) {
 			for range attempts {
 				before := time.Now()
 				p.Logged(invocation("v", 1), host.LogLine{Text: strings.Repeat("x", 4000)})
-				p.Ended(invocation("v", 1), ended(broker.VerdictRollback, 1))
+				p.Ended(invocation("v", 1), ended(model.VerdictRollback, 1))
 				if time.Since(before) > 0 {
 					t.Fatalf("%s: an attempt waited", name)
 				}
@@ -173,9 +174,9 @@ func TestAFloodOfRetriesLeavesRoomForNewMessages(t *testing.T) {
 		s, p := start(t)
 		const retries = 50_000
 		for range retries {
-			p.Ended(invocation("v", 2), ended(broker.VerdictRollback, 1))
+			p.Ended(invocation("v", 2), ended(model.VerdictRollback, 1))
 		}
-		res := ended(broker.VerdictRollback, 1)
+		res := ended(model.VerdictRollback, 1)
 		res.Logs = append([]host.LogLine{{Stream: "log", Text: "Error: hunter2\n at line 9"}}, slices.Repeat([]host.LogLine{{Stream: "stdout", Text: "noise"}}, 1000)...)
 		p.Ended(invocation("v", 1), res)
 		d, kept := s.detail(t, 0), s.logs["failures/q"]
@@ -191,7 +192,7 @@ func TestDestinationsAreBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, p := start(t)
-		res := ended(broker.VerdictCommit, 1)
+		res := ended(model.VerdictCommit, 1)
 		for i := range 100 {
 			res.Calls = append(res.Calls, host.HTTPCall{Scheme: "https", Host: fmt.Sprintf("c%d.test", i), Port: 443, Status: 200})
 		}

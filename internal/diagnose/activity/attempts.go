@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // An attempt is slow from minSlow on, if it took slowFactor times as long as is usual for its type, or is the slowest of its type in that
@@ -133,12 +133,12 @@ func isSampled(inv *host.Invocation) bool {
 }
 
 func (r *Recorder) writeAttempts(ctx context.Context, p *plugin, taken *pending) error {
-	var slow, sampled []broker.ActivityEntry
+	var slow, sampled []model.ActivityEntry
 	for i := range taken.attempts {
 		a := &taken.attempts[i]
 		a.Reason, a.Text = r.opt.Redact(a.Reason), r.opt.Redact(a.Text)
 		redactTrace(&a.AttemptTrace, r.opt.Redact)
-		if entry := (broker.ActivityEntry{Keys: a.keys, Data: encode(a.RecentAttempt)}); a.Slow {
+		if entry := (model.ActivityEntry{Keys: a.keys, Data: encode(a.RecentAttempt)}); a.Slow {
 			slow = append(slow, entry)
 		} else {
 			sampled = append(sampled, entry)

@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func (s *memoryStore) attempts(logName string) (all []api.RecentAttempt) {
@@ -38,7 +39,7 @@ func TestOnlyOutliersAndAFewExamplesAreSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r := start(t)
 		run := func(messageType, id string, ms time.Duration) {
-			r.Ended(ofType(messageType, id), ended(broker.VerdictCommit, ms*time.Millisecond))
+			r.Ended(ofType(messageType, id), ended(model.VerdictCommit, ms*time.Millisecond))
 		}
 		run("quick", "cold start", 900)
 		run("always slow", "example", 2000)
@@ -67,7 +68,7 @@ func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, r := start(t)
-		res, at := ended(broker.VerdictRollback, time.Second), time.Now().Add(-time.Second)
+		res, at := ended(model.VerdictRollback, time.Second), time.Now().Add(-time.Second)
 		res.Settlement.FailReason, res.Attributes = "Bug", []attribute.KeyValue{attribute.String("customer", "ada hunter2")}
 		res.Telemetry = &host.GuestTelemetry{Dropped: 7}
 		res.Spans = []host.GuestSpan{{Name: "outer", Start: at, End: at}, {Name: "inner", Start: at, End: at, Parent: 1}}
@@ -92,7 +93,7 @@ func TestEndlessTypesAndAttributeValuesTakeBoundedRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r := start(t)
 		for i := range 20_000 {
-			inv, res := ofType(fmt.Sprint("type ", i), "m"), ended(broker.VerdictCommit, time.Millisecond)
+			inv, res := ofType(fmt.Sprint("type ", i), "m"), ended(model.VerdictCommit, time.Millisecond)
 			inv.Trace, res.Attributes = host.Traceparent("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"), []attribute.KeyValue{attribute.Int("order", i)}
 			r.Ended(inv, res)
 		}
@@ -114,9 +115,9 @@ func TestAFloodOfSlowAttemptsIsCountedAndLeavesRoomForASlowerOne(t *testing.T) {
 		unstored := 0
 		r.(*plugin).recorder.opt.Unstored = func(n int) { unstored += n }
 		for i := range time.Duration(flood) { // each is a record
-			r.Ended(ofType("order", "slow"), ended(broker.VerdictCommit, time.Second+i))
+			r.Ended(ofType("order", "slow"), ended(model.VerdictCommit, time.Second+i))
 		}
-		r.Ended(ofType("order", "slowest"), ended(broker.VerdictCommit, time.Minute))
+		r.Ended(ofType("order", "slowest"), ended(model.VerdictCommit, time.Minute))
 		kept := s.attempts(SlowLog("q"))
 		if last := kept[len(kept)-1].MessageID; last != "slowest" || unstored == 0 || len(kept)+unstored != flood+1 {
 			t.Errorf("kept %d, of which the last is %q, and counted %d", len(kept), last, unstored)
@@ -128,9 +129,9 @@ func TestACommitsDeadLettersAreFiledUnderTheirOwnMessages(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, r := start(t)
-		inv, res := invocation("v", 1), ended(broker.VerdictCommit, 1)
+		inv, res := invocation("v", 1), ended(model.VerdictCommit, 1)
 		inv.Unit.Messages = []broker.Message{{MessageID: "b1", SequenceNumber: 1}, {MessageID: "b2", SequenceNumber: 2}, {MessageID: "b3", SequenceNumber: 3}}
-		res.Settlement.Effects = []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Invalid"}, {Kind: broker.EffectDeadLetter, Index: 2, Reason: "Late"}}
+		res.Settlement.Effects = []model.Effect{{Kind: model.EffectDeadLetter, Index: 1, Reason: "Invalid"}, {Kind: model.EffectDeadLetter, Index: 2, Reason: "Late"}}
 		r.Ended(inv, res)
 		s.detail(t, 0)
 		var got []string

@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // What is kept of one failure. The output's bounds apply to each of its three streams, so that a noisy one cannot push out a stack trace in another.
@@ -48,7 +49,7 @@ func (b *failureBudget) admits(now time.Time, isFirstOrLast bool) bool {
 }
 
 // keepOwnFailures keeps a failure for each message that a commit dead-letters or retries, because the others have not failed.
-func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, own map[int]*broker.Effect) {
+func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, own map[int]*model.Effect) {
 	for i := range inv.Unit.Messages {
 		if own[i] != nil {
 			reason, text := ownFailure(own[i])
@@ -57,11 +58,11 @@ func (p *plugin) keepOwnFailures(inv *host.Invocation, res *host.Result, own map
 	}
 }
 
-func ownFailure(ending *broker.Effect) (reason, text string) {
-	if ending.Kind == broker.EffectRetry {
-		return broker.ReasonRetried, ending.RetryText()
+func ownFailure(ending *model.Effect) (reason, text string) {
+	if ending.Kind == model.EffectRetry {
+		return model.ReasonRetried, ending.RetryText()
 	}
-	return cmp.Or(ending.Reason, broker.OutcomeDeadLettered), ending.Text
+	return cmp.Or(ending.Reason, model.OutcomeDeadLettered), ending.Text
 }
 
 // failed keeps the end of an attempt's output, and adds a line to the log.
@@ -73,7 +74,7 @@ func (p *plugin) failedOn(messages []broker.Message, inv *host.Invocation, res *
 	if p.recorder.opt.Storage == 0 {
 		return
 	}
-	now, isFirstOrLast := time.Now(), inv.Attempt == 1 || broker.Buries(&res.Settlement)
+	now, isFirstOrLast := time.Now(), inv.Attempt == 1 || model.Buries(&res.Settlement)
 	p.lock()
 	defer p.mu.Unlock()
 	if isAdmitted := p.budget.admits(now, isFirstOrLast) || p.recorder.opt.KeepAll; !isAdmitted || p.pending.failureBytes >= failureBurst {
@@ -100,7 +101,7 @@ func (p *plugin) failedOn(messages []broker.Message, inv *host.Invocation, res *
 	p.pending.failures, p.pending.failureBytes = append(p.pending.failures, f), p.pending.failureBytes+size
 
 	level, outcome := "error", "failed"
-	if res.Settlement.Verdict == broker.VerdictPostpone {
+	if res.Settlement.Verdict == model.VerdictPostpone {
 		level, outcome = "warn", "was postponed"
 	}
 	summary, _, _ := strings.Cut(f.Text, "\n")

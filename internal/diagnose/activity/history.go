@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // maxVersions bounds the series of a history. Older versions still count in its total.
@@ -17,7 +17,7 @@ const maxVersions = 10
 
 // History is the statistics of a plugin, summed over its hosts.
 type History struct {
-	resolution broker.HistoryResolution
+	resolution model.HistoryResolution
 	start, end time.Time
 	points     []Stats
 	total      Stats
@@ -25,7 +25,7 @@ type History struct {
 }
 
 // ReadHistory reads the latest r.Points points, of the queues that are visible.
-func ReadHistory(ctx context.Context, store Store, plugin string, r broker.HistoryResolution, visible func(queue string) bool) (*History, error) {
+func ReadHistory(ctx context.Context, store Store, plugin string, r model.HistoryResolution, visible func(queue string) bool) (*History, error) {
 	now, err := store.Now(ctx)
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (h *History) read(ctx context.Context, store Store, plugin string, visible 
 }
 
 // Detail combines the history with the hosts' reports of the plugin. The caller adds the name, hosts, capabilities and failures.
-func (h *History) Detail(monitors []broker.MonitorReport) api.PluginDetail {
+func (h *History) Detail(monitors []model.MonitorReport) api.PluginDetail {
 	d := api.PluginDetail{
 		Start: api.Time(h.start), End: api.Time(h.end), StepSeconds: int(h.resolution.Step / time.Second), Versions: []api.PluginSeries{},
 		Limits: h.limits(monitors), Destinations: h.destinations(monitors), DroppedLines: h.total.DroppedLines, DroppedFailures: h.total.DroppedFailures,
@@ -113,7 +113,7 @@ var limitNames = [limitCount]struct{ name, unit string }{
 	limitTmpBytes: {"tmp_bytes", "bytes"}, limitTmpFiles: {"tmp_files", "count"},
 }
 
-func limitsOf(l *broker.AttemptLimits) Peaks {
+func limitsOf(l *model.AttemptLimits) Peaks {
 	return Peaks{
 		limitTime: int64(l.Time), limitMemory: l.Memory, limitFuel: l.Fuel, limitHostCalls: int64(l.HostCalls), limitEffects: int64(l.Effects),
 		limitEffectBytes: int64(l.EffectBytes), limitOutput: int64(l.Output), limitReply: int64(l.Reply), limitHTTPCalls: int64(l.HTTPCalls),
@@ -123,7 +123,7 @@ func limitsOf(l *broker.AttemptLimits) Peaks {
 }
 
 // limits lists those that some host sets, and fuel if it was metered.
-func (h *History) limits(monitors []broker.MonitorReport) []api.LimitUsage {
+func (h *History) limits(monitors []model.MonitorReport) []api.LimitUsage {
 	var lowest Peaks
 	for i := range monitors {
 		for k, limit := range limitsOf(&monitors[i].Limits) {
@@ -146,13 +146,13 @@ func (h *History) limits(monitors []broker.MonitorReport) []api.LimitUsage {
 }
 
 // destinations lists those with open breakers first, then the busiest.
-func (h *History) destinations(monitors []broker.MonitorReport) []api.PluginDestination {
+func (h *History) destinations(monitors []model.MonitorReport) []api.PluginDestination {
 	var byName map[string]*api.PluginDestination
 	for name, d := range h.total.Destinations {
 		*entry(&byName, name) = api.PluginDestination{Calls: d.Calls, Failed: d.Failed, Mean: d.Took.Seconds() / float64(max(d.Calls, 1))}
 	}
 	for i := range monitors {
-		var open []broker.OpenBreakers
+		var open []model.OpenBreakers
 		_ = json.Unmarshal([]byte(monitors[i].Breakers), &open) // "" has none
 		for _, b := range open {
 			d := entry(&byName, b.Destination)

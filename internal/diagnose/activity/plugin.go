@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/logline"
 	"parley/internal/workflow"
 )
@@ -127,13 +128,13 @@ func (p *plugin) countMessages(inv *host.Invocation, all []*tally, count func(t 
 // Ended implements host.Recorder.
 func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	s := &res.Settlement
-	if s.Verdict == broker.VerdictRelease {
+	if s.Verdict == model.VerdictRelease {
 		if res.Fault != nil { // no attempt of the handler, but its output says why the plugin does not start
 			p.failed(inv, res, "PluginFault", res.Fault.Error())
 		}
 		return
 	}
-	failed := s.Verdict == broker.VerdictRollback || broker.FailsMessage(s)
+	failed := s.Verdict == model.VerdictRollback || model.FailsMessage(s)
 	p.usage.addAttempt(res, failed)
 	u := &res.Usage
 	used := Peaks{
@@ -143,12 +144,12 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		limitTmpBytes: u.TmpBytes, limitTmpFiles: int64(u.TmpFiles),
 	}
 	p.lock()
-	own := broker.OwnFailures(s)
+	own := model.OwnFailures(s)
 	for _, t := range p.countMessages(inv, make([]*tally, 0, 2), func(t *tally, index int) {
 		t.Messages++
-		if s.Verdict == broker.VerdictPostpone {
+		if s.Verdict == model.VerdictPostpone {
 			t.Postponed++
-		} else if failed && (s.Verdict != broker.VerdictCommit || own[index] != nil) {
+		} else if failed && (s.Verdict != model.VerdictCommit || own[index] != nil) {
 			t.Failed++
 		}
 	}) {
@@ -158,7 +159,7 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 		}
 	}
 	_, pace := p.paceOf(typeOf(inv.Unit))
-	isSlow := res.Elapsed > 0 && pace.isSlow(res.Elapsed, s.Verdict == broker.VerdictCommit)
+	isSlow := res.Elapsed > 0 && pace.isSlow(res.Elapsed, s.Verdict == model.VerdictCommit)
 	p.pending.stats.Peaks.raise(&used)
 	p.pending.addWaits(inv.Unit, inv.Start)
 	for i := range res.Calls {
@@ -167,13 +168,13 @@ func (p *plugin) Ended(inv *host.Invocation, res *host.Result) {
 	p.mu.Unlock()
 	reason, text := failureOf(inv, res)
 	switch isRepeat := inv.Attempt > 1 || res.CircuitOpen; {
-	case s.Verdict == broker.VerdictPostpone && isRepeat: // an outage postpones each message many times, which would evict the other failures
-	case s.Verdict == broker.VerdictCommit && failed:
+	case s.Verdict == model.VerdictPostpone && isRepeat: // an outage postpones each message many times, which would evict the other failures
+	case s.Verdict == model.VerdictCommit && failed:
 		p.keepOwnFailures(inv, res, own)
-	case s.Verdict != broker.VerdictCommit || reason != "":
+	case s.Verdict != model.VerdictCommit || reason != "":
 		p.failed(inv, res, reason, text)
 	}
-	if isSlow || s.Verdict == broker.VerdictCommit && !failed && reason == "" {
+	if isSlow || s.Verdict == model.VerdictCommit && !failed && reason == "" {
 		p.keepAttempt(inv, res, isSlow, reason, text)
 	}
 }
@@ -185,27 +186,27 @@ func failureOf(inv *host.Invocation, res *host.Result) (reason, text string) {
 		_, farFailure = workflow.FarFailure(inv.Unit)
 	}
 	switch s := &res.Settlement; {
-	case s.Verdict == broker.VerdictDeadLetter:
-		return cmp.Or(s.Reason, broker.OutcomeDeadLettered), s.Description
-	case s.Verdict != broker.VerdictCommit:
+	case s.Verdict == model.VerdictDeadLetter:
+		return cmp.Or(s.Reason, model.OutcomeDeadLettered), s.Description
+	case s.Verdict != model.VerdictCommit:
 		return s.FailReason, s.FailText
-	case len(inv.Unit.Messages) == 1 && broker.OwnFailures(s)[0] != nil:
-		return ownFailure(broker.OwnFailures(s)[0])
+	case len(inv.Unit.Messages) == 1 && model.OwnFailures(s)[0] != nil:
+		return ownFailure(model.OwnFailures(s)[0])
 	case res.Workflow != nil && res.Workflow.Outcome == broker.JobFailed:
-		return broker.ReasonWorkflowFailed, res.Workflow.Error
+		return model.ReasonWorkflowFailed, res.Workflow.Error
 	case res.Workflow != nil && res.Workflow.BlockedRequest != "":
-		return broker.ReasonRemoteUnavailable, res.Workflow.BlockedRequest
+		return model.ReasonRemoteUnavailable, res.Workflow.BlockedRequest
 	case farFailure != "":
-		return broker.ReasonHandlerError, farFailure
-	case s.Trial && broker.DialogError(s) != nil:
-		end := broker.DialogError(s)
-		return broker.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text)
+		return model.ReasonHandlerError, farFailure
+	case s.Trial && model.DialogError(s) != nil:
+		end := model.DialogError(s)
+		return model.ReasonHandlerError, fmt.Sprintf("the canary ended a conversation with error %d: %s", end.Code, end.Text)
 	}
 	return "", ""
 }
 
 // JobFailed counts a job that has ended as failed, or was dead-lettered.
-func (p *plugin) JobFailed(u *broker.Unit, digest string) {
+func (p *plugin) JobFailed(u *model.Unit, digest string) {
 	p.lock()
 	defer p.mu.Unlock()
 	messageType, _ := p.paceOf(typeOf(u))
@@ -231,8 +232,8 @@ func (s *Stats) called(c *host.HTTPCall) {
 
 // Refused implements host.Recorder.
 func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
-	own := broker.OwnFailures(&res.Settlement)
-	if res.Settlement.Verdict == broker.VerdictCommit && !broker.FailsMessage(&res.Settlement) { // else Ended has counted it
+	own := model.OwnFailures(&res.Settlement)
+	if res.Settlement.Verdict == model.VerdictCommit && !model.FailsMessage(&res.Settlement) { // else Ended has counted it
 		p.usage.failed.Add(1)
 		p.usage.list()
 	}
@@ -243,7 +244,7 @@ func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
 		}
 	})
 	p.mu.Unlock()
-	p.failed(inv, res, res.Settlement.ReasonFor(broker.Refused), fmt.Sprint(why))
+	p.failed(inv, res, res.Settlement.ReasonFor(model.Refused), fmt.Sprint(why))
 }
 
 // Logged implements host.Recorder.

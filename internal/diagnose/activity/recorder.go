@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -73,7 +73,7 @@ type written struct {
 }
 
 type point struct {
-	resolution broker.HistoryResolution
+	resolution model.HistoryResolution
 	start      time.Time
 	stats      Stats
 }
@@ -196,7 +196,7 @@ func (r *Recorder) write(ctx context.Context, p *plugin, last bool) error {
 }
 
 func (r *Recorder) writeFailures(ctx context.Context, p *plugin, taken *pending) error {
-	entries := make([]broker.ActivityEntry, len(taken.failures))
+	entries := make([]model.ActivityEntry, len(taken.failures))
 	for i := range taken.failures {
 		f := &taken.failures[i]
 		f.Reason, f.Text, f.Stack = r.opt.Redact(f.Reason), r.opt.Redact(f.Text), r.opt.Redact(f.Stack)
@@ -204,7 +204,7 @@ func (r *Recorder) writeFailures(ctx context.Context, p *plugin, taken *pending)
 			f.Output[k].Text = r.opt.Redact(f.Output[k].Text)
 		}
 		redactTrace(&f.AttemptTrace, r.opt.Redact)
-		entries[i] = broker.ActivityEntry{Keys: f.keys, Data: encode(f.PluginFailure)}
+		entries[i] = model.ActivityEntry{Keys: f.keys, Data: encode(f.PluginFailure)}
 	}
 	stored, err := r.opt.Store.Append(ctx, FailureLog(p.queue), p.written.storage/2, entries)
 	taken.stats.DroppedFailures += int64(len(entries) - stored)
@@ -217,15 +217,15 @@ func (r *Recorder) writeLines(ctx context.Context, p *plugin, taken *pending) er
 	}
 	w := &p.written
 	w.unreported += taken.stats.DroppedLines
-	var entries []broker.ActivityEntry
+	var entries []model.ActivityEntry
 	for _, line := range taken.lines {
 		line.Text = r.opt.Redact(line.Text)
-		entries = append(entries, broker.ActivityEntry{Data: encode(line)})
+		entries = append(entries, model.ActivityEntry{Data: encode(line)})
 	}
 	if w.unreported > 0 {
 		notice := hostLine("warn", DroppedText(w.unreported), api.AttemptRef{Host: r.opt.Host, Queue: p.queue})
 		notice.Dropped = w.unreported
-		entries = append(entries, broker.ActivityEntry{Data: encode(notice)})
+		entries = append(entries, model.ActivityEntry{Data: encode(notice)})
 	}
 	stored, err := r.opt.Store.Append(ctx, OutputLog(p.name), w.storage/2-2*w.storage/attemptShare, entries)
 	if err == nil {
@@ -263,9 +263,9 @@ func (r *Recorder) writeStats(ctx context.Context, p *plugin, taken *pending, la
 	if !last && time.Since(w.storedAt) < statsInterval {
 		return nil
 	}
-	var points []broker.PluginPoint
+	var points []model.PluginPoint
 	for _, pt := range slices.Concat(w.unsent, w.open) {
-		points = append(points, broker.PluginPoint{Resolution: pt.resolution, Start: pt.start, Data: encode(pt.stats)})
+		points = append(points, model.PluginPoint{Resolution: pt.resolution, Start: pt.start, Data: encode(pt.stats)})
 	}
 	w.storedAt = time.Now()
 	if err := r.opt.Store.PutPoints(ctx, p.name, w.writer, points); err != nil {
@@ -280,7 +280,7 @@ func (w *written) addToPoints(now time.Time, queue string) {
 	if w.carried.Versions == nil && w.carried.Waits == nil && w.carried.DroppedLines == 0 && w.carried.DroppedFailures == 0 {
 		return
 	}
-	for i, resolution := range broker.HistoryResolutions() {
+	for i, resolution := range model.HistoryResolutions() {
 		current := point{resolution, now.Truncate(resolution.Step), Stats{Queue: queue}}
 		if i == len(w.open) {
 			w.open = append(w.open, current)

@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // What is kept of one attempt's trace.
@@ -189,7 +190,7 @@ func (b *traceBuilder) attributes(all []attribute.KeyValue) (kept map[string]str
 }
 
 // typeOf returns the message type that all messages of a unit have, or otherType.
-func typeOf(u *broker.Unit) string {
+func typeOf(u *model.Unit) string {
 	if len(u.Messages) == 0 {
 		return otherType
 	}

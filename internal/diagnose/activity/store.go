@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Store is the broker's storage of activity logs and points.
@@ -16,17 +17,17 @@ type Store interface {
 	// Now returns the broker's time.
 	Now(ctx context.Context) (time.Time, error)
 	// Append adds entries, evicts the oldest beyond the cap, and returns how many it stored.
-	Append(ctx context.Context, logName string, capBytes int64, entries []broker.ActivityEntry) (stored int, err error)
+	Append(ctx context.Context, logName string, capBytes int64, entries []model.ActivityEntry) (stored int, err error)
 	// Scan yields the entries after an id, oldest first, or with "" all entries, newest first.
-	Scan(ctx context.Context, logName, after string, yield func(broker.ActivityEntry) bool) error
+	Scan(ctx context.Context, logName, after string, yield func(model.ActivityEntry) bool) error
 	// Find returns the last ten entries with a key.
-	Find(ctx context.Context, logName, key string) ([]broker.ActivityEntry, error)
+	Find(ctx context.Context, logName, key string) ([]model.ActivityEntry, error)
 	// PutPoints replaces one writer's part of these points.
-	PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error
+	PutPoints(ctx context.Context, plugin, writer string, points []model.PluginPoint) error
 	// Points returns the parts of all writers.
-	Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error)
+	Points(ctx context.Context, plugin string, r model.HistoryResolution, start time.Time) ([]model.PluginPoint, error)
 	// AddUsage adds a writer's batch to today's usage, unless it has had that number or a greater one.
-	AddUsage(ctx context.Context, writer string, number int64, batch []broker.PluginUsage) error
+	AddUsage(ctx context.Context, writer string, number int64, batch []model.PluginUsage) error
 }
 
 // StoredLine is a line of a plugin's log. Of the lines that one attempt at several messages has in one write, the first lists those messages.

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 const (
@@ -26,7 +26,7 @@ type meter struct {
 
 	writing    sync.Mutex // guards the rest
 	number     int64
-	unanswered []broker.PluginUsage
+	unanswered []model.PluginUsage
 }
 
 // usage is what one loaded plugin has used since the meter last came. The meter keeps it until then, also after an unload.
@@ -66,14 +66,14 @@ func (u *usage) addAttempt(res *host.Result, hasFailed bool) {
 }
 
 // Committed implements host.CommitListener. Messages count only now, since those of an attempt that loses its lock or its host come again.
-func (p *plugin) Committed(s *broker.Settlement) {
+func (p *plugin) Committed(s *model.Settlement) {
 	messages := len(s.Unit.Messages)
 	for i := range s.Effects {
 		if s.Effects[i].SettlesMessage() {
 			messages--
 		}
 	}
-	if s.Verdict == broker.VerdictCommit && messages > 0 {
+	if s.Verdict == model.VerdictCommit && messages > 0 {
 		p.usage.messages.Add(int64(messages))
 		p.usage.list()
 	}
@@ -84,13 +84,13 @@ func (r *Recorder) CountTestRun(plugin string, res *host.Result) {
 	(&usage{meter: &r.meter, plugin: plugin}).addAttempt(res, false)
 }
 
-func (m *meter) nextBatch() (batch []broker.PluginUsage) {
+func (m *meter) nextBatch() (batch []model.PluginUsage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	count := min(len(m.changed), pluginsPerBatch)
 	for _, u := range m.changed[:count] {
 		u.isListed.Store(false)
-		batch = append(batch, broker.PluginUsage{
+		batch = append(batch, model.PluginUsage{
 			Plugin: u.plugin, Attempts: u.attempts.Swap(0), Failed: u.failed.Swap(0), Messages: u.messages.Swap(0),
 			HandlerTime: time.Duration(u.nanoseconds.Swap(0)), Fuel: u.fuel.Swap(0), HTTPCalls: u.calls.Swap(0),
 		})

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Queue waits are part of a plugin's statistics. The consumers that receive from a queue under lock tokens count as one more plugin.
@@ -17,7 +18,7 @@ func workersOf(queue string) string { return "workers/" + queue }
 // maxWorkerQueues bounds what a Recorder remembers of queues that come and go. One that it has forgotten goes on under a new writer.
 const maxWorkerQueues = 4096
 
-func (p *pending) addWaits(u *broker.Unit, start time.Time) {
+func (p *pending) addWaits(u *model.Unit, start time.Time) {
 	for i := range u.Messages {
 		if wait, isKnown := u.Messages[i].WaitUntil(start); isKnown {
 			if p.waits == nil {
@@ -29,7 +30,7 @@ func (p *pending) addWaits(u *broker.Unit, start time.Time) {
 }
 
 // Received records the queue wait of a delivery under a lock token.
-func (r *Recorder) Received(path string, d broker.Delivery) {
+func (r *Recorder) Received(path string, d model.Delivery) {
 	if broker.ParsePath(path).Sub != broker.SubNone {
 		return
 	}
@@ -53,7 +54,7 @@ func (r *Recorder) workersOn(queue string) *plugin {
 }
 
 // ReadWaits reads the latest r.Points points of a queue's waits: for those plugins, and for consumers under lock tokens.
-func ReadWaits(ctx context.Context, store Store, queue string, plugins []string, r broker.HistoryResolution) (api.QueueWaits, error) {
+func ReadWaits(ctx context.Context, store Store, queue string, plugins []string, r model.HistoryResolution) (api.QueueWaits, error) {
 	h, err := ReadHistory(ctx, store, workersOf(queue), r, func(string) bool { return true })
 	for _, plugin := range plugins {
 		if err == nil {

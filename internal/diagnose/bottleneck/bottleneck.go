@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
-// The limits. A host reports Memory, Connections and PinnedVersion in broker.MonitorReport.WaitsFor, since only it knows of them.
+// The limits. A host reports Memory, Connections and PinnedVersion in model.MonitorReport.WaitsFor, since only it knows of them.
 const (
 	NoConsumer    = "no_consumer"
 	Circuit       = "circuit"
@@ -43,7 +44,7 @@ type Bottleneck struct {
 
 // Find returns what holds q back, given the monitors that hosts have on it and whether a worker polls it, or nil.
 // A stopped queue has none, since its status says why.
-func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *Bottleneck {
+func Find(q *broker.QueueInfo, monitors []model.MonitorReport, isPolled bool) *Bottleneck {
 	delivers := q.Status.CanReceive() && !q.IsFenced() && q.ForwardTo == "" && q.Topic == nil
 	if !delivers {
 		return nil
@@ -54,7 +55,7 @@ func Find(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *
 	if cause := postponedBy(monitors); cause != nil && q.Counts.Ready+q.Counts.Retrying > 0 {
 		return cause
 	}
-	if q.Counts.Retrying > 0 && slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool { return m.WaitsFor == PinnedVersion }) {
+	if q.Counts.Retrying > 0 && slices.ContainsFunc(monitors, func(m model.MonitorReport) bool { return m.WaitsFor == PinnedVersion }) {
 		return &Bottleneck{Limit: PinnedVersion, Detail: "a workflow is pinned to a version that a host cannot run; restore its grant or key, or run parley job upgrade"}
 	}
 	if q.WaitingSuspects > q.Counts.Ready { // else most of the backlog waits for something else
@@ -71,7 +72,7 @@ func waitingSuspects(q *broker.QueueInfo) *Bottleneck {
 		"a process runs one at first and twice as many after each round without a crash; last attempts run one by one, until you raise max_delivery_count"}
 }
 
-func limitOfConsumers(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) *Bottleneck {
+func limitOfConsumers(q *broker.QueueInfo, monitors []model.MonitorReport, isPolled bool) *Bottleneck {
 	hasConsumer := isPolled || len(monitors) > 0 || q.Readers > 0 || q.Counts.Locked > 0 || !q.NextToken.IsZero()
 	if q.Counts.Ready > 0 && !hasConsumer {
 		return &Bottleneck{Limit: NoConsumer, Setting: "plugins", Detail: "nothing receives from it; add a plugin for the queue under plugins, or start a worker"}
@@ -100,12 +101,12 @@ func limitOfConsumers(q *broker.QueueInfo, monitors []broker.MonitorReport, isPo
 	return nil
 }
 
-func postponedBy(monitors []broker.MonitorReport) *Bottleneck {
+func postponedBy(monitors []model.MonitorReport) *Bottleneck {
 	for i := range monitors {
 		if monitors[i].WaitsFor == ConnectionsRefused {
 			return &Bottleneck{Limit: Connections, Setting: "max_connections", Detail: "PostgreSQL refuses further connections; lower the database's max_connections, or raise PostgreSQL's limit"}
 		}
-		var open []broker.OpenBreakers
+		var open []model.OpenBreakers
 		if json.Unmarshal([]byte(monitors[i].Breakers), &open) == nil && len(open) > 0 {
 			detail := fmt.Sprintf("the circuit breaker for %s is open (%s); it closes at the first answer", open[0].Destination, english.Truncate(open[0].Reason, 200))
 			return &Bottleneck{Limit: Circuit, Detail: detail}
@@ -115,14 +116,14 @@ func postponedBy(monitors []broker.MonitorReport) *Bottleneck {
 }
 
 // waitsOnAHost reports whether some locked messages have not reached their handler.
-func waitsOnAHost(q *broker.QueueInfo, monitors []broker.MonitorReport) bool {
-	return q.Counts.Locked > 0 && slices.ContainsFunc(monitors, func(m broker.MonitorReport) bool {
+func waitsOnAHost(q *broker.QueueInfo, monitors []model.MonitorReport) bool {
+	return q.Counts.Locked > 0 && slices.ContainsFunc(monitors, func(m model.MonitorReport) bool {
 		return m.WaitsFor == Connections || m.WaitsFor == Memory
 	})
 }
 
 // busyHosts returns why the hosts run no more attempts, if they could not.
-func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
+func busyHosts(monitors []model.MonitorReport) *Bottleneck {
 	if len(monitors) == 0 {
 		return nil
 	}
@@ -149,18 +150,18 @@ func busyHosts(monitors []broker.MonitorReport) *Bottleneck {
 
 // IsPoisoned reports whether poison detection has stopped q. A program may set the same status on purpose.
 func IsPoisoned(q *broker.QueueInfo) bool {
-	return q.Status == broker.QueueOff && (q.Disabled == nil || q.Disabled.Reason != broker.DisabledByOperator)
+	return q.Status == broker.QueueOff && (q.Disabled == nil || q.Disabled.Reason != model.DisabledByOperator)
 }
 
 // lossSpan is for how long the last message that has expired counts, if no consumer comes.
 const lossSpan = time.Hour
 
 // IsLosing reports whether messages of q have recently been dropped at their TTL, and there is still nothing that would receive the next.
-func IsLosing(q *broker.QueueInfo, monitors []broker.MonitorReport, isPolled bool) bool {
+func IsLosing(q *broker.QueueInfo, monitors []model.MonitorReport, isPolled bool) bool {
 	if q.ExpiredAt.IsZero() || q.At.Sub(q.ExpiredAt) > lossSpan {
 		return false
 	}
-	canRun := func(m broker.MonitorReport) bool { return !m.Paused && m.Recess == "" }
+	canRun := func(m model.MonitorReport) bool { return !m.Paused && m.Recess == "" }
 	hasConsumer := isPolled || slices.ContainsFunc(monitors, canRun) || q.Counts.Locked > 0 || !q.NextToken.IsZero() || q.ForwardTo != ""
 	return !hasConsumer || !q.Status.CanReceive()
 }

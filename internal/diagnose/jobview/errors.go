@@ -6,16 +6,16 @@ import (
 	"strings"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // reasonCodes are the reasons that Parley puts in front of an error's text. A reason that a handler chose is part of the user's own error.
 var reasonCodes = []string{
-	broker.ReasonHandlerError, broker.ReasonFatalError, broker.ReasonWorkflowFailed, broker.ReasonMaxDeliveryCount, broker.ReasonRemoteUnavailable,
-	broker.ReasonTrap, broker.ReasonStackOverflow, broker.ReasonDeadlineExceeded, broker.ReasonFuelExhausted, broker.ReasonMemoryLimit,
-	broker.ReasonOutputLimit, broker.ReasonEffectLimit, broker.ReasonHostCallLimit, broker.ReasonCapabilityDenied, broker.ReasonEffectsRefused,
-	broker.ReasonHostCrash, broker.ReasonLeaseLost, broker.ReasonInvalidResult, broker.ReasonInvalidWorkflow, broker.ReasonJournalMismatch,
-	broker.ReasonJournalLimit, broker.ReasonOutsideStep, broker.ReasonReceiptLost,
+	model.ReasonHandlerError, model.ReasonFatalError, model.ReasonWorkflowFailed, model.ReasonMaxDeliveryCount, model.ReasonRemoteUnavailable,
+	model.ReasonTrap, model.ReasonStackOverflow, model.ReasonDeadlineExceeded, model.ReasonFuelExhausted, model.ReasonMemoryLimit,
+	model.ReasonOutputLimit, model.ReasonEffectLimit, model.ReasonHostCallLimit, model.ReasonCapabilityDenied, model.ReasonEffectsRefused,
+	model.ReasonHostCrash, model.ReasonLeaseLost, model.ReasonInvalidResult, model.ReasonInvalidWorkflow, model.ReasonJournalMismatch,
+	model.ReasonJournalLimit, model.ReasonOutsideStep, model.ReasonReceiptLost,
 }
 
 // leadingCode matches a code at the start of an error, or after the names of the steps and children that it came through.

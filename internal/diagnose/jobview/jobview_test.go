@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestTheUsersErrorComesFirst(t *testing.T) {
@@ -68,7 +69,7 @@ func TestATimelineIsFoldedAndOpensAtItsFailure(t *testing.T) {
 	} {
 		job := &api.Job{Status: broker.JobWaiting, Steps: timelineOf(c.letters)}
 		if c.jobError != "" {
-			job.Status, job.Error = broker.JobFailed, &api.JobError{Code: broker.ReasonWorkflowFailed, Message: c.jobError}
+			job.Status, job.Error = broker.JobFailed, &api.JobError{Code: model.ReasonWorkflowFailed, Message: c.jobError}
 		}
 		var got []string
 		failure := Failure(job)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 )
 
@@ -19,11 +20,11 @@ type WorkStore interface {
 	// Queue returns a queue with its holders.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 	// ListJobs returns jobs, newest first.
-	ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (broker.JobPage, error)
+	ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (model.JobPage, error)
 	// Peek returns messages from a sequence number on.
 	Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error)
 	// ReadHistory returns the recent traffic.
-	ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error)
+	ReadHistory(ctx context.Context, r model.HistoryResolution, queues ...string) (broker.TrafficHistory, error)
 }
 
 // attemptTime is how long an attempt may show no progress.
@@ -49,7 +50,7 @@ func mayBePostponed(q *broker.QueueInfo) bool {
 }
 
 // HadNoTraffic reports whether none of the latest points of a queue's history matches. A history with a gap proves nothing.
-func HadNoTraffic(ctx context.Context, store WorkStore, queue string, latest broker.HistoryResolution, matches func(broker.Traffic) bool) (bool, error) {
+func HadNoTraffic(ctx context.Context, store WorkStore, queue string, latest model.HistoryResolution, matches func(broker.Traffic) bool) (bool, error) {
 	history, err := store.ReadHistory(ctx, latest, queue)
 	if err != nil {
 		return false, err
@@ -58,7 +59,7 @@ func HadNoTraffic(ctx context.Context, store WorkStore, queue string, latest bro
 	for _, covered := range history.Sampled {
 		unsampled -= covered
 	}
-	hasGap := history.Sampled[0] == 0 || unsampled >= broker.HistoryInterval
+	hasGap := history.Sampled[0] == 0 || unsampled >= model.HistoryInterval
 	return !hasGap && !slices.ContainsFunc(history.Queues[queue], matches), nil
 }
 
@@ -85,7 +86,7 @@ func Postponed(ctx context.Context, store WorkStore, q *broker.QueueInfo) (*Post
 	if !mayBeAnOutage(q) {
 		return nil, nil
 	}
-	latest := broker.HistoryResolution{Step: time.Minute, Points: outageMinutes}
+	latest := model.HistoryResolution{Step: time.Minute, Points: outageMinutes}
 	if isOutage, err := HadNoTraffic(ctx, store, q.Name, latest, func(t broker.Traffic) bool { return t.Committed > 0 }); !isOutage {
 		return nil, err
 	}
@@ -98,12 +99,12 @@ func postponementOf(ctx context.Context, store WorkStore, q *broker.QueueInfo, n
 		return nil, err
 	}
 	m := found[0]
-	since, err := strconv.ParseInt(m.Properties[broker.PropertyPostponedSince], 10, 64)
+	since, err := strconv.ParseInt(m.Properties[model.PropertyPostponedSince], 10, 64)
 	if err != nil || m.SequenceNumber != number || m.Status == broker.StatusScheduled || m.Status == broker.StatusDeferred {
 		return nil, nil
 	}
 	// The setting may be newer than the mark.
-	if isExpected := q.At.Sub(time.UnixMilli(since)) < q.ExpectedDuration; isExpected && strings.HasPrefix(m.LastError, broker.ReasonRemoteUnavailable) {
+	if isExpected := q.At.Sub(time.UnixMilli(since)) < q.ExpectedDuration; isExpected && strings.HasPrefix(m.LastError, model.ReasonRemoteUnavailable) {
 		return nil, nil
 	}
 	return &Postponement{m, time.UnixMilli(since)}, nil
@@ -116,14 +117,14 @@ type Attempt struct {
 }
 
 // LongAttempt returns nil if there is none. Only a job can report progress, so on other queues a host's attempt may by default take half of its time limit.
-func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo, monitors []broker.MonitorReport) (*Attempt, error) {
+func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo, monitors []model.MonitorReport) (*Attempt, error) {
 	if !mayRunLong(q) {
 		return nil, nil
 	}
 	isOld := func(t time.Time) bool { return q.At.Sub(t) >= attemptTime(q) }
 	whole, err := store.Queue(ctx, q.Name)
 	at := slices.IndexFunc(whole.Holders, func(h broker.Holder) bool {
-		allows := func(m broker.MonitorReport) bool { return q.At.Sub(h.Since) < m.Limits.Time/2 }
+		allows := func(m model.MonitorReport) bool { return q.At.Sub(h.Since) < m.Limits.Time/2 }
 		isAllowed := q.ExpectedDuration == 0 && h.Host && !q.Jobs.On() && slices.ContainsFunc(monitors, allows)
 		return !h.Since.IsZero() && isOld(h.Since) && !isAllowed
 	})
@@ -133,7 +134,7 @@ func LongAttempt(ctx context.Context, store WorkStore, q *broker.QueueInfo, moni
 	if !q.Jobs.On() {
 		return &Attempt{Holder: whole.Holders[at]}, nil
 	}
-	page, err := store.ListJobs(ctx, q.Name, broker.JobRunning, "", broker.MaxJobPage)
+	page, err := store.ListJobs(ctx, q.Name, broker.JobRunning, "", model.MaxJobPage)
 	jobs := slices.DeleteFunc(page.Jobs, func(job broker.Job) bool { return !isOld(job.StartedAt) || !job.Cancelling && !isOld(job.ProgressAt) })
 	for _, job := range slices.Backward(jobs[max(len(jobs)-maxFound, 0):]) {
 		steps, err := journal.Read(ctx, store, q.Name, job.ID, job.UID)

@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -21,7 +22,7 @@ type workshop struct {
 	gap       int   // how many points in the middle of the history have no samples
 }
 
-func (w *workshop) ReadHistory(ctx context.Context, r broker.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
+func (w *workshop) ReadHistory(ctx context.Context, r model.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
 	history, err := w.Broker.ReadHistory(ctx, r, queues...)
 	history.Queues = map[string][]broker.Traffic{"jobs": {{}, {Committed: w.committed}}} // samples follow the real clock
 	for i := range history.Sampled {
@@ -58,7 +59,7 @@ func (w *workshop) setExpectedDuration(d time.Duration) {
 }
 
 func (w *workshop) receive() (token string) {
-	got, err := w.Receive(w.Context(), "jobs", broker.ReceiveOptions{Max: 1})
+	got, err := w.Receive(w.Context(), "jobs", model.ReceiveOptions{Max: 1})
 	if w.ok(err); len(got) != 1 {
 		w.Fatal("the job is not ready")
 	}
@@ -74,15 +75,15 @@ func (w *workshop) queue() *broker.QueueInfo {
 func TestAMessageThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
 	t.Parallel()
 	const pause = 30 * time.Second
-	requested := func(description string) broker.Settlement {
+	requested := func(description string) model.Settlement {
 		s, _ := api.Settlement{Action: api.ActionPostpone, Description: description}.Broker("jobs")
 		return s
 	}
 	for _, c := range []struct {
-		how  broker.Settlement
+		how  model.Settlement
 		want time.Duration
 	}{
-		{broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonJournalMismatch}, time.Minute},
+		{model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonJournalMismatch}, time.Minute},
 		{requested("UnknownMessageType: no handler"), time.Minute},
 		{requested("the API is busy"), 15 * time.Minute},
 	} {
@@ -103,7 +104,7 @@ func TestAMessageThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
 			token := w.receive()
 			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{MessageID: "b"})
 			w.ok(err)
-			_, err = w.Settle(t.Context(), "jobs", token, broker.Settlement{Verdict: broker.VerdictCommit})
+			_, err = w.Settle(t.Context(), "jobs", token, model.Settlement{Verdict: model.VerdictCommit})
 			w.ok(err)
 			expect("its commit", false)
 		}
@@ -164,7 +165,7 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 
 func TestALongAttemptOfAHostIsStalled(t *testing.T) {
 	t.Parallel()
-	monitors := []broker.MonitorReport{{Limits: broker.AttemptLimits{Time: time.Hour}}}
+	monitors := []model.MonitorReport{{Limits: model.AttemptLimits{Time: time.Hour}}}
 	type settings struct {
 		hasJobs  bool
 		expected time.Duration
@@ -174,9 +175,9 @@ func TestALongAttemptOfAHostIsStalled(t *testing.T) {
 	} {
 		w := newWorkshop(t, c.hasJobs)
 		w.setExpectedDuration(c.expected)
-		reader, err := w.OpenReader(t.Context(), "jobs", broker.ReaderOptions{Slots: 1, Limit: 1})
+		reader, err := w.OpenReader(t.Context(), "jobs", model.ReaderOptions{Slots: 1, Limit: 1})
 		w.ok(err)
-		_, err = reader.Turn(t.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+		_, err = reader.Turn(t.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 		w.ok(err)
 		for _, elapsed := range []time.Duration{want - time.Minute, want + time.Minute} {
 			q := w.queue()
@@ -203,7 +204,7 @@ func TestAnAttemptWithoutProgressIsStalled(t *testing.T) {
 		t.Errorf("want it stalled after five minutes: %+v", w.queue().Holders)
 	}
 	w.now.Add(30_000)
-	_, err := w.ReportJobs(t.Context(), "jobs", []broker.JobReport{{Token: token, Progress: []byte("1")}})
+	_, err := w.ReportJobs(t.Context(), "jobs", []model.JobReport{{Token: token, Progress: []byte("1")}})
 	w.now.Add(-30_000)
 	const soon = 5*time.Minute + 10*time.Second
 	if w.ok(err); isStalledAfter(soon) {

@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Jobs returns the withdrawn versions that unfinished workflows are still pinned to, by queue.
-func Jobs(ctx context.Context, store Store) (map[string][]broker.HeldVersion, error) {
+func Jobs(ctx context.Context, store Store) (map[string][]model.HeldVersion, error) {
 	held, err := store.HeldVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	byQueue, deployments := map[string][]broker.HeldVersion{}, map[string]broker.Deployment{}
+	byQueue, deployments := map[string][]model.HeldVersion{}, map[string]model.Deployment{}
 	for _, v := range held {
 		if v.Jobs == 0 {
 			continue
@@ -33,7 +34,7 @@ func Jobs(ctx context.Context, store Store) (map[string][]broker.HeldVersion, er
 }
 
 // IsWithdrawn reports whether a rollback or an aborted canary has ended a version.
-func IsWithdrawn(d *broker.Deployment, digest string) bool {
+func IsWithdrawn(d *model.Deployment, digest string) bool {
 	_, isKnown := d.Version(digest)
 	return isKnown && digest != d.Digest && digest != d.OnTrial() && !slices.Contains(d.WayBack(), digest)
 }

@@ -9,18 +9,19 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Store is the part of the broker that is read.
 type Store interface {
 	// UnansweredRequests is one step of a scan, as in package redisbroker.
-	UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []broker.UnansweredRequest, next uint64, err error)
+	UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []model.UnansweredRequest, next uint64, err error)
 	// BusyGroups is one step of a scan too.
 	BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(group string) bool) (busy []string, next uint64, err error)
 	// HeldVersions returns the versions that workflows are pinned to.
-	HeldVersions(ctx context.Context) ([]broker.HeldVersion, error)
+	HeldVersions(ctx context.Context) ([]model.HeldVersion, error)
 	// Deployment returns the versions of a plugin.
-	Deployment(ctx context.Context, plugin string) (broker.Deployment, error)
+	Deployment(ctx context.Context, plugin string) (model.Deployment, error)
 }
 
 const replyTimeout = time.Minute

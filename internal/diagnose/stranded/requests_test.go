@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -19,7 +20,7 @@ type shop struct {
 	steps int // of scans
 }
 
-func (s *shop) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) ([]broker.UnansweredRequest, uint64, error) {
+func (s *shop) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) ([]model.UnansweredRequest, uint64, error) {
 	if len(handles) == 0 {
 		s.steps++
 	}
@@ -84,11 +85,11 @@ func (s *shop) ask(d broker.Dialog) broker.Endpoint {
 
 func (s *shop) consume() {
 	for {
-		got, err := s.Receive(s.Context(), "stock", broker.ReceiveOptions{Max: 1})
+		got, err := s.Receive(s.Context(), "stock", model.ReceiveOptions{Max: 1})
 		if s.ok(err); len(got) == 0 {
 			return
 		}
-		_, err = s.Settle(s.Context(), "stock", got[0].Token, broker.Settlement{Verdict: broker.VerdictCommit})
+		_, err = s.Settle(s.Context(), "stock", got[0].Token, model.Settlement{Verdict: model.VerdictCommit})
 		s.ok(err)
 	}
 }
@@ -280,8 +281,8 @@ func TestOnALargeQueueARelatedConversationExcusesOnlyWhileItIsBusy(t *testing.T)
 // endlessGroup has any number of requests, whose targets share one busy group.
 type endlessGroup struct{ Store }
 
-func (endlessGroup) UnansweredRequests(_ context.Context, _ string, _ time.Time, cursor uint64, _ []string) ([]broker.UnansweredRequest, uint64, error) {
-	return slices.Repeat([]broker.UnansweredRequest{{FarQueue: "stock", SharedGroup: "g"}}, maxUndecided/10), cursor + 1, nil
+func (endlessGroup) UnansweredRequests(_ context.Context, _ string, _ time.Time, cursor uint64, _ []string) ([]model.UnansweredRequest, uint64, error) {
+	return slices.Repeat([]model.UnansweredRequest{{FarQueue: "stock", SharedGroup: "g"}}, maxUndecided/10), cursor + 1, nil
 }
 
 func (endlessGroup) BusyGroups(context.Context, string, uint64, func(string) bool) ([]string, uint64, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 // scan passes over the initiators of a queue again and again. A target in a shared group may await an answer itself, on another conversation.
 // Such requests are collected, and then decided together by one pass over the targets' queue.
 type scan struct {
-	found      []broker.UnansweredRequest // the longest wait first
+	found      []model.UnansweredRequest // the longest wait first
 	cursor     uint64
 	hasReadAll bool // in an earlier pass
 
@@ -71,7 +72,7 @@ func (s *scan) readInitiators(ctx context.Context, store Store, q *broker.QueueI
 	if s.undecided == nil {
 		s.undecided, s.counts = map[string]handlesByGroup{}, map[string]int{}
 	}
-	var certain []broker.UnansweredRequest
+	var certain []model.UnansweredRequest
 	for _, r := range requests {
 		if r.SharedGroup == "" {
 			certain = append(certain, r)
@@ -114,7 +115,7 @@ func (s *scan) readFarQueue(ctx context.Context, store Store, q *broker.QueueInf
 	for _, group := range busy {
 		delete(silent, group)
 	}
-	s.found = slices.DeleteFunc(s.found, func(r broker.UnansweredRequest) bool {
+	s.found = slices.DeleteFunc(s.found, func(r model.UnansweredRequest) bool {
 		return r.FarQueue == s.farQueue && slices.Contains(busy, r.SharedGroup)
 	})
 	if next != 0 && len(silent) > 0 {
@@ -133,7 +134,7 @@ func (s *scan) readFarQueue(ctx context.Context, store Store, q *broker.QueueInf
 }
 
 // recheck returns those of the initiators that are still unanswered. It stops when it has more than can be reported.
-func recheck(ctx context.Context, store Store, q *broker.QueueInfo, handles []string) (still []broker.UnansweredRequest, _ error) {
+func recheck(ctx context.Context, store Store, q *broker.QueueInfo, handles []string) (still []model.UnansweredRequest, _ error) {
 	for batch := range slices.Chunk(handles, recheckBatch) {
 		found, _, err := store.UnansweredRequests(ctx, q.Name, q.At.Add(-replyTimeout), 0, batch)
 		if still = append(still, found...); err != nil || len(still) > maxFound {
@@ -143,12 +144,12 @@ func recheck(ctx context.Context, store Store, q *broker.QueueInfo, handles []st
 	return still, nil
 }
 
-func (s *scan) add(requests ...broker.UnansweredRequest) {
+func (s *scan) add(requests ...model.UnansweredRequest) {
 	for _, r := range requests {
-		isSame := func(known broker.UnansweredRequest) bool { return known.Initiator.Handle == r.Initiator.Handle }
+		isSame := func(known model.UnansweredRequest) bool { return known.Initiator.Handle == r.Initiator.Handle }
 		s.found = append(slices.DeleteFunc(s.found, isSame), r)
 	}
-	slices.SortFunc(s.found, func(a, b broker.UnansweredRequest) int {
+	slices.SortFunc(s.found, func(a, b model.UnansweredRequest) int {
 		return a.Initiator.UnansweredSince.Compare(b.Initiator.UnansweredSince)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Trace is a W3C trace context, as its headers and environment variables have it.
@@ -33,13 +34,13 @@ func (t Trace) AddTo(m *api.Outgoing) {
 		}
 	}
 	if m.Properties[broker.PropertyTraceparent] == "" {
-		if t.Parent != "" && len(t.Parent) <= broker.MaxTraceContext {
+		if t.Parent != "" && len(t.Parent) <= model.MaxTraceContext {
 			_ = m.SetProperty(broker.PropertyTraceparent, t.Parent)
 			fill(broker.PropertyTracestate, t.State)
 		}
 		fill(broker.PropertyBaggage, t.Baggage)
 	}
-	m.TruncateTraceContext()
+	model.TruncateTraceContext(m)
 }
 
 // Traced returns m in the trace of ctx, if that has one.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // calculate evaluates an arithmetic operator. As in C#, two integers give an integer, and an integer combined with a float is promoted (RU-9).
@@ -33,8 +33,8 @@ func (n *node) calculate(m *Message) (Value, error) {
 	case a.number() && b.number():
 		return n.floats(a.float(), b.float()), nil
 	case n.op == opAdd && a.kind == KindString && b.kind == KindString:
-		if size := len(a.text) + len(b.text); size > broker.MaxPropertySize {
-			return Value{}, fail(n, "the string would have %d bytes, and a property has at most %d", size, broker.MaxPropertySize) // an action could double it 32 times
+		if size := len(a.text) + len(b.text); size > model.MaxPropertySize {
+			return Value{}, fail(n, "the string would have %d bytes, and a property has at most %d", size, model.MaxPropertySize) // an action could double it 32 times
 		}
 		return String(a.text + b.text), nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Names of the extra user properties that rules see on a dead letter (DL-4).
@@ -25,7 +26,7 @@ func (m *Message) setDead(d *broker.DeadLetter) {
 	for _, a := range d.Attempts {
 		digest, trace = cmp.Or(a.Digest, digest), cmp.Or(a.TraceID, trace)
 	}
-	attempts, _ := (&broker.Message{Dead: d}).DeadLetterProperty(broker.PropertyAttempts)
+	attempts, _ := model.DeadLetterProperty((&broker.Message{Dead: d}), model.PropertyAttempts)
 	m.SetSystem(DeadLetterSource, String(d.Source))
 	m.Set(DeadLetterReason, String(d.Reason))
 	m.Set(DeadLetterErrorDescription, String(d.Description))
@@ -37,18 +38,18 @@ func (m *Message) setDead(d *broker.DeadLetter) {
 
 // setForwarded exposes what forwarding recorded in props: the original sequence number and, for a dead letter, its reason.
 func (m *Message) setForwarded(props map[string]string) {
-	if text, ok := props[broker.PropertyEnqueuedNumber]; ok {
+	if text, ok := props[model.PropertyEnqueuedNumber]; ok {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			m.SetSystem(EnqueuedSequenceNumber, Int(n))
 		}
 	}
-	if props[broker.PropertyDeadLetterSource] == "" {
+	if props[model.PropertyDeadLetterSource] == "" {
 		return
 	}
 	d := broker.DeadLetter{
-		Source: props[broker.PropertyDeadLetterSource], Reason: props[broker.PropertyDeadLetterReason],
-		Description: props[broker.PropertyDeadLetterDescription], LastError: props[broker.PropertyLastError],
+		Source: props[model.PropertyDeadLetterSource], Reason: props[model.PropertyDeadLetterReason],
+		Description: props[model.PropertyDeadLetterDescription], LastError: props[model.PropertyLastError],
 	}
-	_ = json.Unmarshal([]byte(props[broker.PropertyAttempts]), &d.Attempts) // absent if an earlier build forwarded it
+	_ = json.Unmarshal([]byte(props[model.PropertyAttempts]), &d.Attempts) // absent if an earlier build forwarded it
 	m.setDead(&d)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestOf: a rule sees what a message has, each with its type, and nothing of what the system keeps among the properties (RU-15).
@@ -40,12 +41,12 @@ func TestOf(t *testing.T) {
 }
 
 func TestRulesSeeTheHistoryOfADeadLetterAlsoWhenItWasForwarded(t *testing.T) {
-	dead := &broker.Message{SequenceNumber: 9, Properties: map[string]string{broker.PropertyEnqueuedNumber: "3"}, Dead: &broker.DeadLetter{
+	dead := &broker.Message{SequenceNumber: 9, Properties: map[string]string{model.PropertyEnqueuedNumber: "3"}, Dead: &broker.DeadLetter{
 		Source: "hooks", Attempts: []broker.Attempt{{Host: "web1", Digest: "old", TraceID: "t1"}, {Digest: "new", TraceID: "t2"}, {}},
 	}}
-	attempts, _ := dead.DeadLetterProperty(broker.PropertyAttempts)
+	attempts, _ := model.DeadLetterProperty(dead, model.PropertyAttempts)
 	out := &broker.Outgoing{Properties: map[string]string{
-		broker.PropertyEnqueuedNumber: "3", broker.PropertyDeadLetterSource: "hooks", broker.PropertyAttempts: attempts,
+		model.PropertyEnqueuedNumber: "3", model.PropertyDeadLetterSource: "hooks", model.PropertyAttempts: attempts,
 	}}
 	f, err := CompileSQL(`sys.EnqueuedSequenceNumber = 3 AND sys.DeadLetterSource = 'hooks' AND DeadLetterAttempts LIKE '%"host":"web1"%'`+
 		` AND DeadLetterPluginDigest = 'new' AND DeadLetterTraceId = 't2'`, nil)

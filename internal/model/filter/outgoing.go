@@ -8,7 +8,7 @@ import (
 
 // Changed returns out with m's properties, which an action may have changed: the user properties and the settable system ones. The scheduled enqueue time
 // (RU-5) and the system-reserved properties are unchanged. Null values are omitted, and durations become strings. The result may exceed a queue's limits;
-// check it with broker.CheckOutgoing.
+// check it with model.CheckOutgoing.
 func (m *Message) Changed(out *broker.Outgoing) (broker.Outgoing, error) {
 	c := *out
 	c.Properties, c.PropertyTypes = nil, nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -51,7 +52,7 @@ func NewWriter(ctx context.Context, store Store) *Writer {
 func (w *Writer) Append(chunk []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	chunk = chunk[:min(len(chunk), broker.MaxJobOutput+1-w.accepted)]
+	chunk = chunk[:min(len(chunk), model.MaxJobOutput+1-w.accepted)]
 	w.pending, w.accepted = append(w.pending, chunk...), w.accepted+len(chunk)
 	select {
 	case w.written <- struct{}{}:
@@ -78,7 +79,7 @@ func (w *Writer) Close(ctx context.Context, last broker.JobAppend) error {
 func (w *Writer) take() (next broker.JobAppend, isLast bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	size := min(len(w.pending), broker.MaxJobOutputChunk)
+	size := min(len(w.pending), model.MaxJobOutputChunk)
 	if isLast = w.last != nil && size == len(w.pending); isLast {
 		next = *w.last
 	}
@@ -98,7 +99,7 @@ func (w *Writer) run() error {
 		if err := w.storeWithRetries(next); err != nil || isLast {
 			return err
 		}
-		if len(next.Chunk) < broker.MaxJobOutputChunk {
+		if len(next.Chunk) < model.MaxJobOutputChunk {
 			w.wait(nil, time.After(batchInterval))
 		}
 	}
@@ -120,7 +121,7 @@ func (w *Writer) storeWithRetries(next broker.JobAppend) error {
 		if errors.Is(err, broker.ErrJobDataSize) { // readers see that it is truncated, and the job goes on
 			return nil
 		}
-		if !broker.Unanswered(err) {
+		if !model.Unanswered(err) {
 			return err
 		}
 		select {

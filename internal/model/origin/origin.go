@@ -6,13 +6,14 @@ import (
 	"maps"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Properties are those of one message. nil has none.
 type Properties map[string]string
 
 // names has the plugin that sent a message, the schedule's run that it is, and the queue whose dead letter was forwarded as it.
-var names = []string{broker.PropertyPlugin, broker.PropertyPlanned, "parley.schedule", broker.PropertyDeadLetterSource}
+var names = []string{model.PropertyPlugin, model.PropertyPlanned, "parley.schedule", model.PropertyDeadLetterSource}
 
 // Of returns what a copy of m keeps.
 func Of(m *broker.Message) Properties {

@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/text/jsondiff"
 )
 
@@ -74,7 +75,7 @@ func (c *comparison) want(want, got *Want) {
 		{"last_error", want.LastError, got.LastError}, {"reason", want.Reason, got.Reason}, {"description", want.Description, got.Description},
 	} {
 		// A recorded case has these texts as the broker stores them, without zero bytes and cut to its limit.
-		if t.want != "" && !matches(t.want, t.got) && !matches(t.want, broker.Truncate(t.got)) {
+		if t.want != "" && !matches(t.want, t.got) && !matches(t.want, model.Truncate(t.got)) {
 			w, g := apart(t.want, t.got)
 			c.differ(t.key, w, g, t.key)
 		}

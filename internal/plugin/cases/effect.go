@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // Effect is one effect that a handler staged, named after the ABI function that stages it. Its other keys match those
@@ -44,7 +45,7 @@ const forever = "forever"
 // UnmarshalText reads a lifetime.
 func (l *Lifetime) UnmarshalText(text []byte) error {
 	if string(text) == forever {
-		*l = Lifetime(broker.Forever)
+		*l = Lifetime(model.Forever)
 		return nil
 	}
 	d, err := config.ParseDuration(string(text))
@@ -57,7 +58,7 @@ func (l Lifetime) MarshalText() ([]byte, error) { return []byte(l.String()), nil
 
 // String formats the lifetime as UnmarshalText reads it.
 func (l Lifetime) String() string {
-	if time.Duration(l) == broker.Forever {
+	if time.Duration(l) == model.Forever {
 		return forever
 	}
 	return config.Duration(l).String()
@@ -65,13 +66,13 @@ func (l Lifetime) String() string {
 
 // functions maps effects to their ABI function names. State changes are absent, since a commit shows the resulting
 // state instead.
-var functions = map[broker.EffectKind]string{
-	broker.EffectSend: "dialog_send", broker.EffectBegin: "dialog_begin", broker.EffectEnd: "dialog_end", broker.EffectSendTo: "queue_send",
-	broker.EffectTimer: "timer_after", broker.EffectCancelTimer: "timer_cancel", broker.EffectMove: "dialog_move",
-	broker.EffectPutState: "state_put", broker.EffectDeleteState: "state_delete",
-	broker.EffectCommandEnd: "conversation_end", broker.EffectCommandEnable: "queue_enable",
-	broker.EffectDeadLetter: "message_dead_letter", broker.EffectDefer: "message_defer", broker.EffectJobResult: "job_result",
-	broker.EffectSignal: "job_signal", broker.EffectCancelJob: "job_cancel", broker.EffectRetry: "message_retry",
+var functions = map[model.EffectKind]string{
+	model.EffectSend: "dialog_send", model.EffectBegin: "dialog_begin", model.EffectEnd: "dialog_end", model.EffectSendTo: "queue_send",
+	model.EffectTimer: "timer_after", model.EffectCancelTimer: "timer_cancel", model.EffectMove: "dialog_move",
+	model.EffectPutState: "state_put", model.EffectDeleteState: "state_delete",
+	model.EffectCommandEnd: "conversation_end", model.EffectCommandEnable: "queue_enable",
+	model.EffectDeadLetter: "message_dead_letter", model.EffectDefer: "message_defer", model.EffectJobResult: "job_result",
+	model.EffectSignal: "job_signal", model.EffectCancelJob: "job_cancel", model.EffectRetry: "message_retry",
 }
 
 // Names of ABI functions whose effect shares its kind with another function's.
@@ -81,11 +82,11 @@ const (
 )
 
 // nameOf is the function that stages e.
-func nameOf(e *broker.Effect) string {
+func nameOf(e *model.Effect) string {
 	switch {
-	case e.Kind == broker.EffectEnd && e.Code != 0:
+	case e.Kind == model.EffectEnd && e.Code != 0:
 		return endError
-	case e.Kind == broker.EffectTimer && e.Cron != "":
+	case e.Kind == model.EffectTimer && e.Cron != "":
 		return timerCron
 	}
 	if name := functions[e.Kind]; name != "" {
@@ -96,10 +97,10 @@ func nameOf(e *broker.Effect) string {
 
 // about returns the name that distinguishes e from other effects of its function: a queue, service, conversation or
 // state key.
-func about(e *broker.Effect) string { return first(e.Queue, e.To, e.Key, e.Conversation) }
+func about(e *model.Effect) string { return first(e.Queue, e.To, e.Key, e.Conversation) }
 
 // effectOf converts e to the case file format.
-func effectOf(e *broker.Effect) Effect {
+func effectOf(e *model.Effect) Effect {
 	out := Effect{
 		Effect: nameOf(e), Queue: e.Queue, ConversationHandle: e.Conversation, ConversationGroupID: e.Group,
 		Service: e.From, FarService: e.To, Contract: e.Contract, Lifetime: Lifetime(e.Lifetime),
@@ -110,23 +111,23 @@ func effectOf(e *broker.Effect) Effect {
 	if e.SettlesMessage() {
 		out.Message = &e.Index
 	}
-	if e.Kind == broker.EffectRetry {
+	if e.Kind == model.EffectRetry {
 		out.After = 0
 		if e.After >= 0 {
 			out.RetryAfter = new(config.Duration(e.After))
 		}
 	}
-	if e.Kind == broker.EffectEnd {
+	if e.Kind == model.EffectEnd {
 		out.Reason = "" // only the automatic END has a reason, and a case cannot tell it from the handler's own END
 	}
 	m := &e.Message
 	out.MessageID, out.SessionID, out.MessageType = m.MessageID, m.SessionID, typeSaid(m.Type)
 	out.setBody(m.Body)
 	out.setProperties(m.Properties, m.PropertyTypes, m.StandardProperties)
-	if e.Kind == broker.EffectSignal {
+	if e.Kind == model.EffectSignal {
 		out.Signal, out.Description = e.Text, ""
 	}
-	if e.Kind == broker.EffectJobResult {
+	if e.Kind == model.EffectJobResult {
 		out.Queue = ""
 		out.setBody(e.Value)
 	}
@@ -142,10 +143,10 @@ func typeSaid(name string) string {
 }
 
 // effectsOf are the effects of a commit, without changes of the state.
-func effectsOf(all []broker.Effect) Effects {
+func effectsOf(all []model.Effect) Effects {
 	list := Effects{}
 	for i := range all {
-		if k := all[i].Kind; k != broker.EffectPutState && k != broker.EffectDeleteState {
+		if k := all[i].Kind; k != model.EffectPutState && k != model.EffectDeleteState {
 			list = append(list, effectOf(&all[i]))
 		}
 	}

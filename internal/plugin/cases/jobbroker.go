@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -25,12 +26,12 @@ const endlessLease = 200 * 365 * 24 * time.Hour
 type jobBroker struct {
 	broker             *redisbroker.Broker
 	clock              atomic.Int64 // Unix milliseconds
-	workflow, children broker.Reader
+	workflow, children model.Reader
 	uid                string
 }
 
 // openJobBroker starts the job, and returns its first delivery after that many failures.
-func openJobBroker(ctx context.Context, now time.Time, failures int) (_ *jobBroker, unit *broker.Unit, err error) {
+func openJobBroker(ctx context.Context, now time.Time, failures int) (_ *jobBroker, unit *model.Unit, err error) {
 	b := new(jobBroker)
 	b.setClock(now)
 	if b.broker, err = redisbroker.OpenEmbedded(ctx, redisbroker.Options{Now: b.clock.Load}); err != nil {
@@ -40,7 +41,7 @@ func openJobBroker(ctx context.Context, now time.Time, failures int) (_ *jobBrok
 		b.uid = unit.Messages[0].JobUID
 	}
 	for ; err == nil && failures > 0; failures-- {
-		if _, err = settle(ctx, b.workflow, broker.Settlement{Unit: unit, Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}); err == nil {
+		if _, err = settle(ctx, b.workflow, model.Settlement{Unit: unit, Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}); err == nil {
 			unit, err = fetch(ctx, b.workflow)
 		}
 	}
@@ -51,7 +52,7 @@ func openJobBroker(ctx context.Context, now time.Time, failures int) (_ *jobBrok
 	return b, unit, nil
 }
 
-func (b *jobBroker) start(ctx context.Context) (_ *broker.Unit, err error) {
+func (b *jobBroker) start(ctx context.Context) (_ *model.Unit, err error) {
 	queues := []broker.QueueSettings{broker.DefaultQueue(workflowQueue, false), broker.DefaultQueue(childQueue, false)}
 	for i := range queues {
 		queues[i].Jobs, queues[i].OnDeadLetter = broker.DefaultJobs(), "park"
@@ -59,7 +60,7 @@ func (b *jobBroker) start(ctx context.Context) (_ *broker.Unit, err error) {
 	if _, err = b.broker.Apply(ctx, broker.Definitions{Queues: queues}, false); err != nil {
 		return nil, err
 	}
-	options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: endlessLease, NoState: true}
+	options := model.ReaderOptions{Slots: 1, Limit: 1, Lease: endlessLease, NoState: true}
 	if b.workflow, err = b.broker.OpenReader(ctx, workflowQueue, options); err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (b *jobBroker) close() { _ = b.broker.Close() } // it keeps nothing
 func (b *jobBroker) setClock(now time.Time) { b.clock.Store(max(now.UnixMilli(), 1)) }
 
 // next returns the next delivery of a reader, or nil if none is due.
-func (b *jobBroker) next(ctx context.Context, reader broker.Reader) (*broker.Unit, error) {
+func (b *jobBroker) next(ctx context.Context, reader model.Reader) (*model.Unit, error) {
 	if unit, err := fetch(ctx, reader); unit != nil || err != nil {
 		return unit, err
 	}
@@ -103,7 +104,7 @@ type caseStore struct {
 func (s caseStore) QueueClock(context.Context, string) (time.Time, error) { return s.world.now, nil }
 
 // ReadJournal implements workflow.Store.
-func (s caseStore) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (broker.JournalPart, error) {
+func (s caseStore) ReadJournal(ctx context.Context, _, _ string, first int, mail bool) (model.JournalPart, error) {
 	part, err := s.Store.ReadJournal(ctx, workflowQueue, s.uid, first, mail)
 	unwrapReplies(part.Mail)
 	return part, err
@@ -116,9 +117,9 @@ func (j *workflowJob) store() workflow.Store {
 	return caseStore{j.broker.broker, j.broker.uid, j.world}
 }
 
-func fetch(ctx context.Context, reader broker.Reader) (*broker.Unit, error) {
+func fetch(ctx context.Context, reader model.Reader) (*model.Unit, error) {
 	for {
-		reply, err := reader.Turn(ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
+		reply, err := reader.Turn(ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})
 		if len(reply.Units) > 0 {
 			return reply.Units[0], err
 		}
@@ -128,12 +129,12 @@ func fetch(ctx context.Context, reader broker.Reader) (*broker.Unit, error) {
 	}
 }
 
-func settle(ctx context.Context, reader broker.Reader, s broker.Settlement) (broker.Consequence, error) {
-	reply, err := reader.Turn(ctx, broker.TurnRequest{Settle: []broker.Settlement{s}, Top: 1})
+func settle(ctx context.Context, reader model.Reader, s model.Settlement) (model.Consequence, error) {
+	reply, err := reader.Turn(ctx, model.TurnRequest{Settle: []model.Settlement{s}, Top: 1})
 	if err != nil {
 		return 0, err
 	}
-	if result := reply.Results[0]; result.Consequence == broker.Refused || result.Consequence == broker.Lost {
+	if result := reply.Results[0]; result.Consequence == model.Refused || result.Consequence == model.Lost {
 		return 0, fmt.Errorf("the broker rejects the workflow's commit: %w", result.Err)
 	}
 	return reply.Results[0].Consequence, nil

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func (j *workflowJob) mock(named func(Mock) bool) (Mock, bool) {
@@ -27,10 +28,10 @@ func (j *workflowJob) mockStep(name string) (result, failure string, found bool)
 }
 
 // mockChildren gives each child that a commit has started its mock, in the order of the calls.
-func (j *workflowJob) mockChildren(requests []broker.Effect, timeline []api.JobStep) error {
+func (j *workflowJob) mockChildren(requests []model.Effect, timeline []api.JobStep) error {
 	for _, e := range requests {
 		id := e.Message.MessageID
-		if _, isMocked := j.children[id]; isMocked || e.Text == broker.ChildCancel {
+		if _, isMocked := j.children[id]; isMocked || e.Text == model.ChildCancel {
 			continue
 		}
 		name := timeline[slices.IndexFunc(timeline, func(s api.JobStep) bool { return s.Child != nil && s.Child.ID == id })].Name
@@ -53,16 +54,16 @@ func (j *workflowJob) runChildren(ctx context.Context) error {
 			return err
 		}
 		m := &unit.Messages[0]
-		c := &broker.JournalCommit{Page: []byte("mock"), Pages: 1, Digest: "mock"}
+		c := &model.JournalCommit{Page: []byte("mock"), Pages: 1, Digest: "mock"}
 		switch mock := j.children[m.MessageID]; {
 		case m.Journal != nil && m.Journal.Cancel != broker.NotCancelled:
 			c.Outcome, c.Heeded = broker.JobCancelled, m.Journal.Cancel
 		case mock.Error != "":
-			c.Outcome, c.Result, c.Cause = broker.JobFailed, []byte(mock.Error), broker.BoundCause(mock.Cause)
+			c.Outcome, c.Result, c.Cause = broker.JobFailed, []byte(mock.Error), model.BoundCause(mock.Cause)
 		case !bool(mock.Pending):
 			c.Outcome, c.Result = broker.JobCompleted, []byte(mock.Result)
 		}
-		commit := broker.Settlement{Unit: unit, Effects: []broker.Effect{{Kind: broker.EffectJournal, Journal: c}}}
+		commit := model.Settlement{Unit: unit, Effects: []model.Effect{{Kind: model.EffectJournal, Journal: c}}}
 		if _, err := settle(ctx, j.broker.children, commit); err != nil {
 			return err
 		}

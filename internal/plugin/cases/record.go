@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // Record returns a case that reproduces the last attempt at a dead letter, with its result. state is that of its conversation group or session. If no
@@ -22,13 +23,13 @@ func Record(m *broker.Message, state broker.GroupState) *File {
 		last := m.Dead.Attempts[n-1]
 		c.Clock = last.At.UTC()
 		step.Want = &Want{Outcome: RolledBack, LastError: start(m.Dead.LastError)}
-		if last.Outcome == broker.ReasonRemoteUnavailable && m.Postponements() > 0 {
+		if last.Outcome == model.ReasonRemoteUnavailable && model.Postponements(m) > 0 {
 			step.Want.Outcome = Postponed
 		}
-		if text, isRetried := strings.CutPrefix(m.Dead.LastError, broker.ReasonRetried+": "); isRetried {
-			step.Want = &Want{Effects: []Effect{{Effect: functions[broker.EffectRetry], Message: new(0), Description: start(text)}}}
+		if text, isRetried := strings.CutPrefix(m.Dead.LastError, model.ReasonRetried+": "); isRetried {
+			step.Want = &Want{Effects: []Effect{{Effect: functions[model.EffectRetry], Message: new(0), Description: start(text)}}}
 		}
-		if last.Outcome == broker.OutcomeDeadLettered {
+		if last.Outcome == model.OutcomeDeadLettered {
 			step.Want = &Want{Outcome: DeadLettered, Reason: start(m.Dead.Reason), Description: start(m.Dead.Description)}
 		}
 	}
@@ -52,7 +53,7 @@ func start(text string) string {
 func Undead(m *broker.Message) broker.Message {
 	b := *m
 	b.Status, b.LastError, b.Dead = broker.StatusLocked, "", nil
-	if n := len(m.Dead.Attempts); n > 0 && m.Dead.Attempts[n-1].Outcome != broker.OutcomeDeadLettered {
+	if n := len(m.Dead.Attempts); n > 0 && m.Dead.Attempts[n-1].Outcome != model.OutcomeDeadLettered {
 		b.DeliveryCount, b.PoisonCount = max(b.DeliveryCount-1, 0), max(b.PoisonCount-1, 0)
 	}
 	return b

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // letter is a dead letter with something of everything, of which the last attempt ended so.
@@ -21,7 +22,7 @@ func letter(outcome, lastError string) *broker.Message {
 		PropertyTypes:      map[string]broker.PropertyType{"n": broker.PropertyInteger},
 		StandardProperties: broker.StandardProperties{Subject: "x"},
 		Dead: &broker.DeadLetter{Reason: "R", Description: "D", Source: "orders", At: at.Add(time.Hour), LastError: lastError, Attempts: []broker.Attempt{
-			{At: at, Outcome: broker.ReasonTrap}, {At: at.Add(time.Minute), Outcome: outcome},
+			{At: at, Outcome: model.ReasonTrap}, {At: at.Add(time.Minute), Outcome: outcome},
 		}},
 	}
 }
@@ -34,9 +35,9 @@ func TestRecord(t *testing.T) {
 		failures int
 		want     *Want
 	}{
-		{"a failure", letter(broker.ReasonTrap, "Trap: unreachable\nmain.go:7"), 2, &Want{Outcome: RolledBack, LastError: "Trap: unreachable…"}},
-		{"a single retry", letter(broker.ReasonRetried, "Retried: later"), 2, &Want{Effects: Effects{{Effect: "message_retry", Message: new(0), Description: "later"}}}},
-		{"a dead letter that was asked for", letter(broker.OutcomeDeadLettered, "Trap: before"), 3, &Want{Outcome: DeadLettered, Reason: "R", Description: "D"}},
+		{"a failure", letter(model.ReasonTrap, "Trap: unreachable\nmain.go:7"), 2, &Want{Outcome: RolledBack, LastError: "Trap: unreachable…"}},
+		{"a single retry", letter(model.ReasonRetried, "Retried: later"), 2, &Want{Effects: Effects{{Effect: "message_retry", Message: new(0), Description: "later"}}}},
+		{"a dead letter that was asked for", letter(model.OutcomeDeadLettered, "Trap: before"), 3, &Want{Outcome: DeadLettered, Reason: "R", Description: "D"}},
 	} {
 		text, err := Text(Record(tc.m, broker.GroupState{"k": []byte("1"), "raw": {0xff}}))
 		if err != nil {

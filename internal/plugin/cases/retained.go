@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-// The values of broker.RetainedMessage.RetainedStatus.
+// The values of model.RetainedMessage.RetainedStatus.
 const (
 	retainedReceived = 0
 	retainedWaiting  = 1
@@ -15,15 +16,15 @@ const (
 )
 
 // retain keeps the dialog messages that a commit receives and sends.
-func (w *world) retain(s *broker.Settlement) {
+func (w *world) retain(s *model.Settlement) {
 	for i, m := range w.unit.Messages {
-		isDeadLetter := slices.ContainsFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter && e.Index == i })
+		isDeadLetter := slices.ContainsFunc(s.Effects, func(e model.Effect) bool { return e.Kind == model.EffectDeadLetter && e.Index == i })
 		if c := w.conversations[m.Conversation]; c != nil && !isDeadLetter {
-			c.retained = append(c.retained, broker.RetainedMessage{Message: m, RetainedStatus: retainedReceived})
+			c.retained = append(c.retained, model.RetainedMessage{Message: m, RetainedStatus: retainedReceived})
 		}
 	}
 	for i := range s.Effects {
-		if e := &s.Effects[i]; e.Kind == broker.EffectSend {
+		if e := &s.Effects[i]; e.Kind == model.EffectSend {
 			w.retainSent(e.Conversation, &e.Message)
 		}
 	}
@@ -40,11 +41,11 @@ func (w *world) retainSent(handle string, out *broker.Outgoing) {
 			m.MessageSeq++
 		}
 	}
-	c.retained = append(c.retained, broker.RetainedMessage{Message: m, RetainedStatus: retainedSent})
+	c.retained = append(c.retained, model.RetainedMessage{Message: m, RetainedStatus: retainedSent})
 }
 
-// Retained implements broker.Retainer. A case that lists retained messages may list those of its earlier steps, so it gets no others.
-func (w *world) Retained(_ context.Context, handle string) (rows []broker.RetainedMessage, err error) {
+// Retained implements model.Retainer. A case that lists retained messages may list those of its earlier steps, so it gets no others.
+func (w *world) Retained(_ context.Context, handle string) (rows []model.RetainedMessage, err error) {
 	if err := w.refused("dialog_retained", handle); err != nil {
 		return nil, err
 	}
@@ -54,12 +55,12 @@ func (w *world) Retained(_ context.Context, handle string) (rows []broker.Retain
 	for i := range w.c.Retained {
 		if m := w.c.Retained[i].message(); m.Conversation == "" || m.Conversation == handle {
 			m.Conversation = handle
-			rows = append(rows, broker.RetainedMessage{Message: m, RetainedStatus: w.c.Retained[i].RetainedStatus})
+			rows = append(rows, model.RetainedMessage{Message: m, RetainedStatus: w.c.Retained[i].RetainedStatus})
 		}
 	}
 	for _, m := range w.unit.Messages {
 		if m.Conversation == handle {
-			rows = append(rows, broker.RetainedMessage{Message: m, RetainedStatus: retainedWaiting})
+			rows = append(rows, model.RetainedMessage{Message: m, RetainedStatus: retainedWaiting})
 		}
 	}
 	return rows, nil

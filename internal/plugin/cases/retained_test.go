@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestRetainedHasTheCommitsOfEarlierSteps(t *testing.T) {
@@ -18,12 +19,12 @@ func TestRetainedHasTheCommitsOfEarlierSteps(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorld(&f.Cases[0], &Setup{})
-	reply := []broker.Effect{{Kind: broker.EffectSend, Conversation: "c", Message: broker.Outgoing{Body: []byte("reply")}}}
-	for i, verdict := range []broker.Verdict{broker.VerdictCommit, broker.VerdictRollback, broker.VerdictRelease} {
+	reply := []model.Effect{{Kind: model.EffectSend, Conversation: "c", Message: broker.Outgoing{Body: []byte("reply")}}}
+	for i, verdict := range []model.Verdict{model.VerdictCommit, model.VerdictRollback, model.VerdictRelease} {
 		if err := w.begin(&f.Cases[0].Steps[i], i == 0); err != nil {
 			t.Fatal(err)
 		}
-		w.settle(&host.Result{Settlement: broker.Settlement{Unit: w.unit, Verdict: verdict, Effects: reply}})
+		w.settle(&host.Result{Settlement: model.Settlement{Unit: w.unit, Verdict: verdict, Effects: reply}})
 	}
 	rows, err := w.Retained(t.Context(), "c")
 	got := ""

@@ -11,10 +11,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // Runner runs cases with one module.
@@ -136,7 +136,7 @@ type stepRunner struct {
 }
 
 func (r stepRunner) run(ctx context.Context, inv *host.Invocation, scripted *scriptedSQL) (host.Result, error) {
-	inv.IsLastAttempt = func(context.Context, *broker.Unit) bool { return false }
+	inv.IsLastAttempt = func(context.Context, *model.Unit) bool { return false }
 	if r.database != nil {
 		inv.SQL, scripted.statements = r.database, nil
 		res := r.plugin.Run(ctx, inv)
@@ -167,10 +167,10 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 		got, err := w.play(ctx, s, j == 0, runner.job, func(ctx context.Context, inv *host.Invocation) (ran host.Result, _ error) {
 			inv.HTTP, inv.Progress = calls.intercept, func(reported []byte) { progress = string(reported) }
 			inv.Output = func(chunk []byte) {
-				output = append(output, chunk[:min(len(chunk), broker.MaxJobOutput-len(output))]...)
+				output = append(output, chunk[:min(len(chunk), model.MaxJobOutput-len(output))]...)
 			}
 			if ran, failed = runner.run(ctx, inv, statements); runner.job != nil && (calls.stopped || statements.stopped) {
-				ran.Settlement.Verdict = broker.VerdictRelease // a retry would only repeat the difference
+				ran.Settlement.Verdict = model.VerdictRelease // a retry would only repeat the difference
 			}
 			return ran, failed
 		})
@@ -225,9 +225,9 @@ func (w *world) invocation() *host.Invocation {
 // settle commits what an attempt staged, and returns its result.
 func (w *world) settle(res *host.Result) Want {
 	if res.Settlement.Unit != nil {
-		broker.SpareBatch(&res.Settlement)
+		model.SpareBatch(&res.Settlement)
 	}
-	if res.Settlement.Verdict == broker.VerdictCommit && !late(&res.Settlement) {
+	if res.Settlement.Verdict == model.VerdictCommit && !late(&res.Settlement) {
 		w.commit(res.Settlement)
 	}
 	got := WantOf(res)
@@ -236,7 +236,7 @@ func (w *world) settle(res *host.Result) Want {
 		got.SetState(w.state())
 	}
 	for _, e := range res.Settlement.Effects {
-		if e.Kind == broker.EffectJobResult && got.Outcome == Committed {
+		if e.Kind == model.EffectJobResult && got.Outcome == Committed {
 			got.Result = string(e.Value)
 		}
 	}
@@ -248,13 +248,13 @@ func WantOf(res *host.Result) Want {
 	s := &res.Settlement
 	got := Want{Logs: linesOf(res.Logs)}
 	switch s.Verdict {
-	case broker.VerdictCommit:
+	case model.VerdictCommit:
 		got.Outcome, got.Effects = Committed, effectsOf(s.Effects)
-	case broker.VerdictDeadLetter:
+	case model.VerdictDeadLetter:
 		got.Outcome, got.Reason, got.Description = DeadLettered, s.Reason, s.Description
-	case broker.VerdictPostpone:
+	case model.VerdictPostpone:
 		got.Outcome, got.LastError = Postponed, s.FailReason+": "+s.FailText // without the pause, which has jitter
-	case broker.VerdictRollback:
+	case model.VerdictRollback:
 		got.Outcome, got.LastError = RolledBack, s.FailReason+": "+s.FailText
 		if s.Pause >= 0 {
 			pause := config.Duration(s.Pause)

@@ -10,6 +10,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // Try runs one message through p, as if it had been sent to queue, and commits nothing. run makes each attempt. A workflow runs until it ends, waits or
@@ -18,7 +19,7 @@ func Try(ctx context.Context, p *guest.Plugin, queue *broker.QueueSettings, now 
 	run func(context.Context, *host.Invocation) (host.Result, error),
 ) (Want, error) {
 	isJob := queue.Jobs.On()
-	switch err := cmp.Or(broker.CheckPlainType(m.Type), broker.CheckOutgoing(m, queue.MaxMessageSize)); {
+	switch err := cmp.Or(model.CheckPlainType(m.Type), model.CheckOutgoing(m, queue.MaxMessageSize)); {
 	case err != nil:
 		return Want{}, err
 	case isJob && m.SessionID != "":

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // Signal is what a step of a case sends to its workflow.
@@ -33,7 +34,7 @@ func (m *Mock) check() error {
 		return errors.New("a mock names either a step or a child")
 	case m.Result != "" && m.Error != "" || bool(m.Pending) && m.Result+m.Error != "":
 		return errors.New("a mock has one of result, error and pending")
-	case m.Cause != "" && (m.Error == "" || broker.BoundCause(m.Cause) == ""):
+	case m.Cause != "" && (m.Error == "" || model.BoundCause(m.Cause) == ""):
 		return errors.New(`a cause goes with an error, and is JSON in a string, such as '{"name": "CardError", "code": "declined"}'`)
 	case bool(m.Pending) && m.Child == "":
 		return errors.New("only a child can be pending")

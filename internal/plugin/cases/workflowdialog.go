@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
 )
@@ -89,7 +90,7 @@ func (j *workflowJob) signalReply(ctx context.Context, name string, reply []byte
 	return err
 }
 
-func unwrapReplies(mail []broker.JobMail) {
+func unwrapReplies(mail []model.JobMail) {
 	for i := range mail {
 		var reply wrappedReply
 		if m := &mail[i]; m.Name == abi.DialogPrefix && json.Unmarshal(m.Data, &reply) == nil {
@@ -99,13 +100,13 @@ func unwrapReplies(mail []broker.JobMail) {
 }
 
 // noteDialogCall returns an effect as the case sees it. One on a workflow's dialog has that dialog's name as its handle.
-func (j *workflowJob) noteDialogCall(e broker.Effect) broker.Effect {
+func (j *workflowJob) noteDialogCall(e model.Effect) model.Effect {
 	if e.Conversation == "" || !strings.HasPrefix(e.Key, abi.DialogPrefix) {
 		return e
 	}
-	if e.Conversation = dialogLabel(e.Key); e.Kind != broker.EffectBegin {
+	if e.Conversation = dialogLabel(e.Key); e.Kind != model.EffectBegin {
 		e.To, e.Contract = "", ""
-	} else if e.Lifetime != 0 && e.Lifetime != broker.Forever {
+	} else if e.Lifetime != 0 && e.Lifetime != model.Forever {
 		j.expiries[e.Key] = j.world.now.Add(e.Lifetime)
 	}
 	return e

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -38,11 +39,11 @@ type workflowJob struct {
 	children map[string]Mock
 	expiries map[string]time.Time // of its dialogs
 
-	last          *broker.JournalCommit // nil before the first commit
-	journal       *journal.Journal      // as of the last commit
+	last          *model.JournalCommit // nil before the first commit
+	journal       *journal.Journal     // as of the last commit
 	job           broker.Job
-	postponements int                // since the last commit
-	stopped       *broker.Settlement // why the job gets no further delivery
+	postponements int               // since the last commit
+	stopped       *model.Settlement // why the job gets no further delivery
 
 	ran host.Result // what the current step of the case has logged and committed
 	err error       // of the plugin's runner
@@ -141,7 +142,7 @@ func (j *workflowJob) endPlainJob(plain *host.Result) (Want, error) {
 	}
 	got.Status = string(broker.JobCompleted)
 	for _, e := range plain.Settlement.Effects {
-		if e.Kind == broker.EffectDeadLetter || e.Kind == broker.EffectDefer {
+		if e.Kind == model.EffectDeadLetter || e.Kind == model.EffectDefer {
 			got.Status = ""
 		}
 	}
@@ -198,14 +199,14 @@ func (j *workflowJob) advance(to time.Time) {
 }
 
 // deliver shows the handler the case's message, with the broker's counts and journal.
-func (j *workflowJob) deliver(ctx context.Context, unit *broker.Unit) error {
+func (j *workflowJob) deliver(ctx context.Context, unit *model.Unit) error {
 	m, delivered := j.message, &unit.Messages[0]
 	m.DeliveryCount, m.Journal = delivered.DeliveryCount, delivered.Journal
 	if m.Journal != nil {
 		m.Body = nil
 	}
 	if j.postponements > 0 { // they lengthen the next backoff
-		m.Properties = map[string]string{broker.PropertyPostponements: strconv.Itoa(j.postponements)}
+		m.Properties = map[string]string{model.PropertyPostponements: strconv.Itoa(j.postponements)}
 		maps.Copy(m.Properties, j.message.Properties)
 	}
 	s, _, err := j.attempt(ctx, m)
@@ -216,31 +217,31 @@ func (j *workflowJob) deliver(ctx context.Context, unit *broker.Unit) error {
 	return j.settle(ctx, s)
 }
 
-func (j *workflowJob) attempt(ctx context.Context, m broker.Message) (s broker.Settlement, isWorkflow bool, err error) {
+func (j *workflowJob) attempt(ctx context.Context, m broker.Message) (s model.Settlement, isWorkflow bool, err error) {
 	w := j.world
-	w.unit = &broker.Unit{Group: w.unit.Group, Messages: []broker.Message{m}, State: w.states[w.unit.Group]}
+	w.unit = &model.Unit{Group: w.unit.Group, Messages: []broker.Message{m}, State: w.states[w.unit.Group]}
 	engine := workflow.Engine{Store: j.store(), Test: &workflow.Test{Mock: j.mockStep, Slept: func(d time.Duration) { j.advance(w.now.Add(d)) }}}
 	s, report, err := engine.Deliver(ctx, workflow.Delivery{
 		Queue: w.queue, Unit: w.unit, Code: j, Now: func() time.Time { return w.now },
-		Check: func(ctx context.Context, e *broker.Effect) error { return w.CheckEffect(ctx, w.unit, e) },
+		Check: func(ctx context.Context, e *model.Effect) error { return w.CheckEffect(ctx, w.unit, e) },
 	})
 	return s, report != nil, errors.Join(j.err, err)
 }
 
-func (j *workflowJob) settle(ctx context.Context, s broker.Settlement) error {
-	if s.Verdict == broker.VerdictCommit {
+func (j *workflowJob) settle(ctx context.Context, s model.Settlement) error {
+	if s.Verdict == model.VerdictCommit {
 		return j.commit(ctx, s)
 	}
-	if s.Verdict == broker.VerdictPostpone {
+	if s.Verdict == model.VerdictPostpone {
 		j.postponements++
 	}
 	consequence, err := settle(ctx, j.broker.workflow, j.withoutIdleBackoff(s))
 	if err == nil {
 		j.job, err = j.broker.job(ctx)
 	}
-	switch isRetried := s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone; {
-	case isRetried && consequence == broker.DeadLettered:
-		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: j.job.Reason, Description: s.FailReason + ": " + s.FailText}
+	switch isRetried := s.Verdict == model.VerdictRollback || s.Verdict == model.VerdictPostpone; {
+	case isRetried && consequence == model.DeadLettered:
+		j.stopped = &model.Settlement{Verdict: model.VerdictDeadLetter, Reason: j.job.Reason, Description: s.FailReason + ": " + s.FailText}
 	case !isRetried, j.isTestRun, j.postponements >= broker.DefaultMaxDelivery:
 		j.stopped = &s
 	}
@@ -248,33 +249,33 @@ func (j *workflowJob) settle(ctx context.Context, s broker.Settlement) error {
 }
 
 // withoutIdleBackoff skips a backoff that the program has not asked for, unless a sleep, signal or child could end during it. Nothing has jitter.
-func (j *workflowJob) withoutIdleBackoff(s broker.Settlement) broker.Settlement {
+func (j *workflowJob) withoutIdleBackoff(s model.Settlement) model.Settlement {
 	isRacing := j.hasEntry(broker.JobWaiting)
 	switch {
-	case s.Verdict == broker.VerdictRollback && s.Pause < 0 && !isRacing:
+	case s.Verdict == model.VerdictRollback && s.Pause < 0 && !isRacing:
 		s.Pause = 0
-	case s.Verdict == broker.VerdictPostpone && s.Pause <= 0 && !isRacing:
-		s.Verdict = broker.VerdictRelease
-	case s.Verdict == broker.VerdictPostpone:
+	case s.Verdict == model.VerdictPostpone && s.Pause <= 0 && !isRacing:
+		s.Verdict = model.VerdictRelease
+	case s.Verdict == model.VerdictPostpone:
 		s.Pause = s.PostponePause(0)
 	}
 	return s
 }
 
 // commit gives the broker the effects on the job and its children. The others belong to the case.
-func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
-	j.world.commit(broker.Settlement{Unit: j.world.unit, Effects: s.Effects})
+func (j *workflowJob) commit(ctx context.Context, s model.Settlement) error {
+	j.world.commit(model.Settlement{Unit: j.world.unit, Effects: s.Effects})
 	j.postponements, j.message.SequenceNumber = 0, j.message.SequenceNumber+1
-	var own, requests []broker.Effect
+	var own, requests []model.Effect
 	for _, e := range s.Effects {
 		switch e.Kind {
-		case broker.EffectJournal:
+		case model.EffectJournal:
 			j.last = e.Journal
-		case broker.EffectChild:
+		case model.EffectChild:
 			e.From, e.Queue = workflowQueue, childQueue
 			requests = append(requests, e)
-		case broker.EffectDeadLetter:
-			j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: e.Reason, Description: e.Text}
+		case model.EffectDeadLetter:
+			j.stopped = &model.Settlement{Verdict: model.VerdictDeadLetter, Reason: e.Reason, Description: e.Text}
 		default:
 			j.ran.Settlement.Effects = append(j.ran.Settlement.Effects, j.noteDialogCall(e))
 			continue
@@ -303,7 +304,7 @@ func (j *workflowJob) commit(ctx context.Context, s broker.Settlement) error {
 
 // replayEnd checks the end of the function, which no later delivery replays.
 func (j *workflowJob) replayEnd(ctx context.Context) {
-	err := workflow.Replay(j.journal, &workflow.Test{}, func(call *workflow.Call) broker.Settlement {
+	err := workflow.Replay(j.journal, &workflow.Test{}, func(call *workflow.Call) model.Settlement {
 		logs, spans, attributes := j.ran.Logs, j.ran.Spans, j.ran.Attributes
 		replayed, _ := j.Run(ctx, "", call)
 		j.ran.Logs, j.ran.Spans, j.ran.Attributes = logs, spans, attributes
@@ -311,12 +312,12 @@ func (j *workflowJob) replayEnd(ctx context.Context) {
 	})
 	if err != nil {
 		reason, text := workflow.ReasonOf(err)
-		j.stopped = &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason, Description: text}
+		j.stopped = &model.Settlement{Verdict: model.VerdictDeadLetter, Reason: reason, Description: text}
 	}
 }
 
 // Run implements workflow.Code.
-func (j *workflowJob) Run(ctx context.Context, _ string, call *workflow.Call) (broker.Settlement, string) {
+func (j *workflowJob) Run(ctx context.Context, _ string, call *workflow.Call) (model.Settlement, string) {
 	j.seed++
 	j.plugin.Reseed(j.seed)
 	inv := j.world.invocation()
@@ -337,7 +338,7 @@ func (j *workflowJob) status() *broker.Job {
 	switch {
 	case j.stopped == nil:
 		return &j.job
-	case j.stopped.Verdict == broker.VerdictDeadLetter:
+	case j.stopped.Verdict == model.VerdictDeadLetter:
 		return &broker.Job{Status: broker.JobFailed, DeadLettered: true}
 	}
 	return &broker.Job{Status: broker.JobRetrying}

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/model/cronspec"
 )
 
@@ -30,7 +31,7 @@ type world struct {
 	states        map[string]map[string][]byte // by lock name of the group
 	conversations map[string]*conversation
 	refuse        map[string]string // of the step
-	unit          *broker.Unit      // of the step
+	unit          *model.Unit       // of the step
 
 	uid            string // of a test run's message, so that its idempotency keys are no other's; "" in a case
 	maxMessageSize int    // of a test run's queue; 0 in a case
@@ -45,7 +46,7 @@ type conversation struct {
 	again cronspec.Schedule
 	cron  bool // the timer repeats, on the schedule in the field again
 
-	retained []broker.RetainedMessage // what earlier steps have received and sent
+	retained []model.RetainedMessage // what earlier steps have received and sent
 }
 
 func newWorld(c *Case, s *Setup) *world {
@@ -81,7 +82,7 @@ func (w *world) begin(s *Step, first bool) error {
 	if first && lock != "" {
 		w.states[lock] = valuesOf(w.c.State, w.c.StateBase64)
 	}
-	w.unit = &broker.Unit{ID: uint64(w.sequence) + 1, Group: lock, State: w.states[lock], AutoEnd: true}
+	w.unit = &model.Unit{ID: uint64(w.sequence) + 1, Group: lock, State: w.states[lock], AutoEnd: true}
 	for i := range messages {
 		w.unit.Messages = append(w.unit.Messages, w.arrive(&messages[i]))
 	}
@@ -115,7 +116,7 @@ func (w *world) fire(handle string) (m Message, err error) {
 	c.due = time.Time{}
 	if c.cron {
 		c.due, _ = c.again.Next(planned)
-		m.Properties = map[string]config.Value{broker.PropertyPlanned: {Text: strconv.FormatInt(planned.UnixMilli(), 10)}}
+		m.Properties = map[string]config.Value{model.PropertyPlanned: {Text: strconv.FormatInt(planned.UnixMilli(), 10)}}
 	}
 	m.MessageType, m.ConversationHandle, m.ConversationGroupID = broker.TypeDialogTimer, handle, c.last.Group
 	m.MessageSequenceNumber = new(int)
@@ -167,35 +168,35 @@ func (w *world) conversation(handle string) *conversation {
 }
 
 // commit applies a commit's effects for the following steps.
-func (w *world) commit(s broker.Settlement) {
-	broker.AutoEnd(&s)
+func (w *world) commit(s model.Settlement) {
+	model.AutoEnd(&s)
 	w.retain(&s)
 	for i := range s.Effects {
 		e := &s.Effects[i]
 		switch e.Kind {
-		case broker.EffectPutState:
+		case model.EffectPutState:
 			state := w.states[w.unit.Group]
 			if state == nil {
 				state = make(map[string][]byte)
 				w.states[w.unit.Group] = state
 			}
 			state[e.Key] = e.Value
-		case broker.EffectDeleteState:
+		case model.EffectDeleteState:
 			delete(w.states[w.unit.Group], e.Key)
-		case broker.EffectBegin:
+		case model.EffectBegin:
 			group := first(e.Group, e.Conversation)
 			w.conversation(e.Conversation).last = broker.Message{Group: group, Service: e.From, FarService: e.To, Contract: e.Contract}
-		case broker.EffectTimer, broker.EffectCancelTimer:
+		case model.EffectTimer, model.EffectCancelTimer:
 			w.setTimer(e)
-		case broker.EffectMove:
+		case model.EffectMove:
 			w.conversation(e.Conversation).last.Group = e.Group
-		case broker.EffectEnd:
+		case model.EffectEnd:
 			w.end(e.Conversation)
 		}
 	}
 }
 
-func (w *world) setTimer(e *broker.Effect) {
+func (w *world) setTimer(e *model.Effect) {
 	c := w.conversation(e.Conversation)
 	c.due, c.cron = time.Time{}, false
 	switch {
@@ -239,48 +240,48 @@ func (w *world) NewHandle(string) (string, error) {
 }
 
 // CheckEffect implements host.EffectChecker.
-func (w *world) CheckEffect(_ context.Context, unit *broker.Unit, e *broker.Effect) error {
+func (w *world) CheckEffect(_ context.Context, unit *model.Unit, e *model.Effect) error {
 	if err := w.refused(nameOf(e), about(e)); err != nil {
 		return err
 	}
 	limit := max(broker.DefaultMaxMessageSize, w.maxMessageSize)
 	switch e.Kind {
-	case broker.EffectSendTo:
-		if err := broker.CheckPlainType(e.Message.Type); err != nil {
+	case model.EffectSendTo:
+		if err := model.CheckPlainType(e.Message.Type); err != nil {
 			return err
 		}
-		return broker.CheckOutgoing(&e.Message, limit)
-	case broker.EffectSend:
+		return model.CheckOutgoing(&e.Message, limit)
+	case model.EffectSend:
 		if c := w.conversations[e.Conversation]; c != nil && !c.state.CanSend() {
 			return broker.ErrConversationEnded.With("conversation %s is in state %s", e.Conversation, c.state)
 		}
-		if broker.SystemType(e.Message.Type) {
+		if model.SystemType(e.Message.Type) {
 			return broker.ErrTypeNotInContract.With("type %q belongs to the system", e.Message.Type)
 		}
-		return broker.CheckOutgoing(&e.Message, limit)
-	case broker.EffectBegin:
-		if err := broker.CheckServiceName(e.To); err != nil {
+		return model.CheckOutgoing(&e.Message, limit)
+	case model.EffectBegin:
+		if err := model.CheckServiceName(e.To); err != nil {
 			return err
 		}
-		return broker.CheckLifetime(e.Lifetime)
-	case broker.EffectEnd, broker.EffectCommandEnd:
-		return broker.CheckEnding(broker.Ending{Code: e.Code, Text: e.Text})
-	case broker.EffectTimer:
+		return model.CheckLifetime(e.Lifetime)
+	case model.EffectEnd, model.EffectCommandEnd:
+		return model.CheckEnding(model.Ending{Code: e.Code, Text: e.Text})
+	case model.EffectTimer:
 		return w.checkTimer(e)
-	case broker.EffectSignal, broker.EffectCancelJob:
-		if err := broker.CheckID("job id", e.Message.MessageID, broker.MaxIDChars); err != nil || e.Kind == broker.EffectCancelJob {
+	case model.EffectSignal, model.EffectCancelJob:
+		if err := model.CheckID("job id", e.Message.MessageID, model.MaxIDChars); err != nil || e.Kind == model.EffectCancelJob {
 			return err
 		}
-		return broker.JobSignal{Name: e.Text, Body: e.Message.Body}.Check(limit)
-	case broker.EffectJobResult:
+		return model.CheckSignal(broker.JobSignal{Name: e.Text, Body: e.Message.Body}, limit)
+	case model.EffectJobResult:
 		if len(e.Value) > limit {
 			return broker.ErrJobDataSize.With("the result has %d bytes, and a queue takes %d by default", len(e.Value), limit)
 		}
-	case broker.EffectDefer:
+	case model.EffectDefer:
 		if w.jobs {
 			return broker.ErrNotForJobs.With("a job cannot be deferred")
 		}
-	case broker.EffectDeadLetter:
+	case model.EffectDeadLetter:
 		if unit.Messages[e.Index].Dead != nil {
 			return broker.ErrDeadLetterAgain
 		}
@@ -288,9 +289,9 @@ func (w *world) CheckEffect(_ context.Context, unit *broker.Unit, e *broker.Effe
 	return nil
 }
 
-func (w *world) checkTimer(e *broker.Effect) error {
+func (w *world) checkTimer(e *model.Effect) error {
 	if e.Cron == "" {
-		if e.After > broker.MaxLifetime {
+		if e.After > model.MaxLifetime {
 			return broker.ErrTimerValue.With("a timer of %v; use 0s to 2147483647s", e.After)
 		}
 		return nil
@@ -302,7 +303,7 @@ func (w *world) checkTimer(e *broker.Effect) error {
 	return nil
 }
 
-// Peek implements broker.Peeker.
+// Peek implements model.Peeker.
 func (w *world) Peek(_ context.Context, path string, from int64, limit int) (found []broker.Message, err error) {
 	if err := w.refused("queue_peek", path); err != nil {
 		return nil, err

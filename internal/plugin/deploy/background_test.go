@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -22,7 +22,7 @@ func deployLarge(t *testing.T, b *redisbroker.Broker, canary bool) (digest strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	version := broker.DeployedVersion{Digest: digest, Bytes: len(code)}
+	version := model.DeployedVersion{Digest: digest, Bytes: len(code)}
 	redistest.Eventually(t, "the deployment", func() bool {
 		was, _ := b.Deployment(t.Context(), "a")
 		to := was.Deploy(version)
@@ -35,8 +35,8 @@ func deployLarge(t *testing.T, b *redisbroker.Broker, canary bool) (digest strin
 	return digest
 }
 
-func reportOf(mgr *Manager, queue string) broker.MonitorReport {
-	report := broker.MonitorReport{Queue: queue}
+func reportOf(mgr *Manager, queue string) model.MonitorReport {
+	report := model.MonitorReport{Queue: queue}
 	mgr.report(&report)
 	return report
 }

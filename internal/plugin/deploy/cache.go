@@ -10,7 +10,7 @@ import (
 
 	"github.com/moby/sys/atomicwriter"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/system/diskcache"
 )
 
@@ -30,7 +30,7 @@ func (m *moduleCache) put(digest string, code []byte) {
 }
 
 // get returns a module, from Redis on a cache miss.
-func (m *moduleCache) get(ctx context.Context, d broker.Deployments, digest string) ([]byte, error) {
+func (m *moduleCache) get(ctx context.Context, d model.Deployments, digest string) ([]byte, error) {
 	if code := m.read(digest); code != nil {
 		return code, nil
 	}

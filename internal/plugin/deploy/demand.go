@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/plugin/templates"
 )
@@ -160,7 +161,7 @@ func (mgr *Manager) sweepSuspects(ctx context.Context, suspects map[string]bool,
 				failed = cmp.Or(failed, mgr.offer(ctx, name, true))
 			}
 		}
-		if err != nil && (broker.Unanswered(err) || !errors.Is(err, broker.ErrUnknownEntity)) { // such a queue has just been deleted, or is being created
+		if err != nil && (model.Unanswered(err) || !errors.Is(err, broker.ErrUnknownEntity)) { // such a queue has just been deleted, or is being created
 			failed = err
 		}
 	}
@@ -174,10 +175,10 @@ type onDemand struct {
 	close    func()
 }
 
-func isLoadable(d *broker.Deployment) bool { return d.Own != nil && !d.Own.Deleting && d.Digest != "" }
+func isLoadable(d *model.Deployment) bool { return d.Own != nil && !d.Own.Deleting && d.Digest != "" }
 
 // want queues a template's plugin, unless the host has it.
-func (mgr *Manager) want(ctx context.Context, d broker.Deployment, hasWork bool) {
+func (mgr *Manager) want(ctx context.Context, d model.Deployment, hasWork bool) {
 	v := mgr.queues[d.Plugin]
 	if v != nil && v.onDemand != nil {
 		mgr.step(ctx, v, life.Wanted{HasWork: hasWork})

@@ -7,18 +7,18 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/registry"
 )
 
 // fileSource is the module that a plugin's entry in the config file names.
 type fileSource struct {
-	source        broker.DeployedVersion // without a digest if there is none
-	registered    bool                   // the deployment has recorded it
-	sourceChanged bool                   // it changed under this running host, so the config file is not an outdated one
-	replaces      string                 // in a reload, the digest that the plugin ran until then
+	source        model.DeployedVersion // without a digest if there is none
+	registered    bool                  // the deployment has recorded it
+	sourceChanged bool                  // it changed under this running host, so the config file is not an outdated one
+	replaces      string                // in a reload, the digest that the plugin ran until then
 
 	checked            *guest.Plugin // the validated source, until the first load takes it
 	sourceInfo         guest.Info
@@ -122,7 +122,7 @@ func (mgr *Manager) readSource(ctx context.Context, f *config.File, i int) (Modu
 
 // isGoneAndReplaced reports whether an unreadable source is one that a deploy has replaced. Without its digest, only its name can tell. A folder
 // that does not build may hold new code, so it is not.
-func isGoneAndReplaced(f *config.File, p *config.Plugin, d *broker.Deployment) bool {
+func isGoneAndReplaced(f *config.File, p *config.Plugin, d *model.Deployment) bool {
 	if _, err := os.Stat(f.Path(p.Source)); err == nil {
 		return false
 	}
@@ -134,7 +134,7 @@ func isGoneAndReplaced(f *config.File, p *config.Plugin, d *broker.Deployment) b
 // adoptSource makes m the source of v. It must be valid, unless another version will run.
 func (mgr *Manager) adoptSource(ctx context.Context, v *pluginState, m Module, before map[string]string) error {
 	checked, invalid := mgr.check(v, m, func(text string, _ ...any) { v.sourceWarnings = append(v.sourceWarnings, text) })
-	v.source = broker.DeployedVersion{Digest: digestOf(checked), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
+	v.source = model.DeployedVersion{Digest: digestOf(checked), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
 	if invalid != nil {
 		v.source.Digest = Digest(m.Code)
 	}
@@ -158,16 +158,16 @@ func (mgr *Manager) adoptSource(ctx context.Context, v *pluginState, m Module, b
 }
 
 // deploymentOf also works before Start. Without a broker, nothing is deployed.
-func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (broker.Deployment, error) {
+func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (model.Deployment, error) {
 	if mgr.store == nil && mgr.Connect != nil {
 		store, err := mgr.Connect(ctx)
 		if err != nil {
-			return broker.Deployment{}, err
+			return model.Deployment{}, err
 		}
 		mgr.store = store
 	}
 	if mgr.store == nil {
-		return broker.Deployment{}, nil
+		return model.Deployment{}, nil
 	}
 	d, err := mgr.store.Deployment(ctx, plugin)
 	mgr.verifier.learn(&d)
@@ -175,7 +175,7 @@ func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (broker.Dep
 }
 
 // WithoutReplacedSources returns a copy of f without the sources that a starting host would not run. A source stays if that cannot be told.
-func WithoutReplacedSources(ctx context.Context, store broker.Deployments, registries registry.Client, f *config.File) *config.File {
+func WithoutReplacedSources(ctx context.Context, store model.Deployments, registries registry.Client, f *config.File) *config.File {
 	rest := *f
 	rest.Plugins = slices.Clone(f.Plugins)
 	for i := range rest.Plugins {
@@ -185,7 +185,7 @@ func WithoutReplacedSources(ctx context.Context, store broker.Deployments, regis
 			continue
 		}
 		m, _ := Load(ctx, registries, f.Path(p.Source)) // the checks that follow report an error
-		source := broker.DeployedVersion{Digest: Digest(m.Code)}
+		source := model.DeployedVersion{Digest: Digest(m.Code)}
 		if met, _ := d.Meet(source, true); m.Code != nil && met.Digest != source.Digest || m.Code == nil && isGoneAndReplaced(f, p, &d) {
 			p.Source = ""
 		}

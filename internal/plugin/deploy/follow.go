@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 )
 
@@ -138,7 +139,7 @@ func (mgr *Manager) serveQueue(ctx context.Context, q *life.Queue, plugins []*pl
 
 // followAll brings the changed plugins up to date; "" stands for all.
 func (mgr *Manager) followAll(ctx context.Context, changed map[string]bool) {
-	var all map[string]broker.Deployment
+	var all map[string]model.Deployment
 	if changed[""] {
 		var err error
 		if all, err = mgr.deployments(ctx); err != nil {
@@ -171,9 +172,9 @@ func (mgr *Manager) followLater(ctx context.Context, plugin string, err error) {
 }
 
 // deployments returns those of the plugins that are no template's, by name.
-func (mgr *Manager) deployments(ctx context.Context) (map[string]broker.Deployment, error) {
+func (mgr *Manager) deployments(ctx context.Context) (map[string]model.Deployment, error) {
 	list, err := mgr.store.Deployments(ctx)
-	all := make(map[string]broker.Deployment, len(list))
+	all := make(map[string]model.Deployment, len(list))
 	for _, d := range list {
 		all[d.Plugin] = d
 	}
@@ -181,7 +182,7 @@ func (mgr *Manager) deployments(ctx context.Context) (map[string]broker.Deployme
 }
 
 // followOne makes one plugin run what is deployed. An error is temporary: Redis is unavailable or full.
-func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Deployment) error {
+func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d model.Deployment) error {
 	if v.pinned == nil {
 		mgr.rejectUnmanaged(ctx, v, &d)
 		return nil
@@ -219,9 +220,9 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d broker.Depl
 }
 
 // registerSource records the config file's module in the deployment of v if it is new there, and returns the deployment.
-func (mgr *Manager) registerSource(ctx context.Context, v *pluginState, d broker.Deployment) (broker.Deployment, error) {
+func (mgr *Manager) registerSource(ctx context.Context, v *pluginState, d model.Deployment) (model.Deployment, error) {
 	if met, isNew := mgr.meetSource(v, d); isNew {
-		registered, err := update(ctx, mgr.store, v.name, func(d broker.Deployment) (broker.Deployment, bool, error) {
+		registered, err := update(ctx, mgr.store, v.name, func(d model.Deployment) (model.Deployment, bool, error) {
 			to, isNew := mgr.meetSource(v, d)
 			return to, isNew, mgr.storeModule(ctx, v.source.Digest)
 		})

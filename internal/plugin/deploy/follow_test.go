@@ -14,6 +14,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/redistest"
 )
@@ -95,13 +96,13 @@ func deploy(t *testing.T, b *redisbroker.Broker, plugin string) {
 	}
 	redistest.Eventually(t, "the deployment", func() bool {
 		was, _ := b.Deployment(t.Context(), plugin)
-		_, err := b.ChangeDeployment(t.Context(), was, was.Deploy(broker.DeployedVersion{Digest: digest}))
+		_, err := b.ChangeDeployment(t.Context(), was, was.Deploy(model.DeployedVersion{Digest: digest}))
 		return err == nil
 	})
 }
 
 func rejection(mgr *Manager, queue string) string {
-	report := broker.MonitorReport{Queue: queue}
+	report := model.MonitorReport{Queue: queue}
 	mgr.report(&report)
 	return report.Refusal
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -26,8 +26,8 @@ func TestAPluginThatHangsAtItsStartDelaysNoOther(t *testing.T) {
 			hang := func() {
 				digest, err := b.StoreModule(t.Context(), []byte(loopsAtStart))
 				if err == nil {
-					never := broker.Deployment{Plugin: "a"}
-					_, err = b.ChangeDeployment(t.Context(), never, never.Deploy(broker.DeployedVersion{Digest: digest, Bytes: 1})) // the first to start
+					never := model.Deployment{Plugin: "a"}
+					_, err = b.ChangeDeployment(t.Context(), never, never.Deploy(model.DeployedVersion{Digest: digest, Bytes: 1})) // the first to start
 				}
 				if err != nil {
 					t.Fatal(err)

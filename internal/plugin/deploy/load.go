@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 )
 
@@ -98,7 +99,7 @@ func (mgr *Manager) loadFirstOf(ctx context.Context, v *pluginState, load *backg
 		if result = mgr.loadVersion(ctx, v, load, digest); result.err == nil {
 			return loadResult{result.runner, first.err, first.cause}
 		}
-		result.err = fmt.Errorf("%s; nor can version %s run: %s", errorText(failed), broker.ShortDigest(digest), errorText(result.err))
+		result.err = fmt.Errorf("%s; nor can version %s run: %s", errorText(failed), model.ShortDigest(digest), errorText(result.err))
 	}
 	return result
 }

@@ -11,6 +11,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/plugin/registry"
 	"parley/internal/system/diskcache"
@@ -37,10 +38,10 @@ type Options struct {
 
 // Store is what a Manager needs of *redisbroker.Broker.
 type Store interface {
-	broker.Deployments
-	broker.Workflows
+	model.Deployments
+	model.Workflows
 	workflow.PoisonTracer
-	// QueueClock is as in broker.Receipts.
+	// QueueClock is as in model.Receipts.
 	QueueClock(ctx context.Context, queue string) (time.Time, error)
 }
 

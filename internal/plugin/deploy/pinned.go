@@ -13,6 +13,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -40,7 +41,7 @@ type pinnedVersions struct {
 
 // ownHold is a hold that this host has made. A hold keeps a module stored for pinned workflows.
 type ownHold struct {
-	version broker.DeployedVersion
+	version model.DeployedVersion
 	renewed time.Time
 }
 
@@ -68,7 +69,7 @@ func (p *pinnedVersions) Hold(ctx context.Context, digest string) error {
 }
 
 // describe returns the details and signatures of a version, which a hold must not lose.
-func (p *pinnedVersions) describe(ctx context.Context, digest string) (broker.DeployedVersion, error) {
+func (p *pinnedVersions) describe(ctx context.Context, digest string) (model.DeployedVersion, error) {
 	d, err := p.mgr.store.Deployment(ctx, p.plugin.name)
 	if version, deployed := d.Version(digest); deployed || err != nil {
 		return version, err
@@ -77,14 +78,14 @@ func (p *pinnedVersions) describe(ctx context.Context, digest string) (broker.De
 		return p.plugin.source, nil
 	}
 	held, err := p.mgr.store.HeldVersions(ctx)
-	if i := slices.IndexFunc(held, func(v broker.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
+	if i := slices.IndexFunc(held, func(v model.HeldVersion) bool { return v.Digest == digest }); i >= 0 {
 		return held[i].DeployedVersion, nil
 	}
-	return broker.DeployedVersion{Digest: digest}, err
+	return model.DeployedVersion{Digest: digest}, err
 }
 
-func (p *pinnedVersions) storeHold(ctx context.Context, version broker.DeployedVersion) error {
-	hold := broker.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
+func (p *pinnedVersions) storeHold(ctx context.Context, version model.DeployedVersion) error {
+	hold := model.HeldVersion{DeployedVersion: version, Plugin: p.plugin.name, Queue: p.plugin.queue}
 	if err := p.mgr.store.HoldVersion(ctx, hold); !errors.Is(err, broker.ErrUnknownModule) {
 		return err
 	}
@@ -109,7 +110,7 @@ func (p *pinnedVersions) restoreHolds(ctx context.Context) error {
 }
 
 // forgetDropped keeps restoreHolds from bringing back a version that a deploy has dropped, to make room.
-func (p *pinnedVersions) forgetDropped(before, now *broker.Deployment) {
+func (p *pinnedVersions) forgetDropped(before, now *model.Deployment) {
 	p.holding.Lock()
 	defer p.holding.Unlock()
 	for _, v := range before.History {
@@ -121,7 +122,7 @@ func (p *pinnedVersions) forgetDropped(before, now *broker.Deployment) {
 
 // warnOfOtherVersions logs how many workflows do not run this host's version, once for each set of versions. Only those on a withdrawn
 // version need an operator.
-func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running string) {
+func (p *pinnedVersions) warnOfOtherVersions(held []model.HeldVersion, running string) {
 	var trial string
 	if d := p.plugin.deployment.Load(); d != nil {
 		trial = d.OnTrial()
@@ -139,7 +140,7 @@ func (p *pinnedVersions) warnOfOtherVersions(held []broker.HeldVersion, running 
 	if jobs == 0 || p.warnedFor.Swap(versions) == versions {
 		return
 	}
-	log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("version", broker.ShortDigest(running)))
+	log := p.mgr.Log.With(slog.String("plugin", p.plugin.name), slog.String("version", model.ShortDigest(running)))
 	if stranded > 0 {
 		log.Warn("unfinished jobs are left on a withdrawn version of the plugin, instead of this one", slog.Int64("jobs", stranded),
 			slog.String("remedy", english.Command("job upgrade %s --recover", p.plugin.queue)))
@@ -184,10 +185,10 @@ func (mgr *Manager) tendHoldsAfterSwitch(ctx context.Context, v *pluginState) {
 	}
 }
 
-func (p *pinnedVersions) tend(ctx context.Context, held []broker.HeldVersion, running string) {
+func (p *pinnedVersions) tend(ctx context.Context, held []model.HeldVersion, running string) {
 	p.warnOfOtherVersions(held, running)
 	// `job upgrade` must find the running version, even if that comes from a config file and has started no workflow. It reports a failure.
-	if slices.ContainsFunc(held, func(v broker.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
+	if slices.ContainsFunc(held, func(v model.HeldVersion) bool { return v.Queue == p.plugin.queue && v.Jobs > 0 }) {
 		_ = p.Hold(ctx, running)
 	}
 }

@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"testing"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -38,8 +38,8 @@ func TestRenewingTheHoldOfAnEarlierVersionKeepsItsDetails(t *testing.T) {
 	ctx, b := t.Context(), embedded(t)
 	digest, err := b.StoreModule(ctx, handlerModule("earlier"))
 	if err == nil {
-		version := broker.DeployedVersion{Digest: digest, Bytes: 7}
-		err = b.HoldVersion(ctx, broker.HeldVersion{DeployedVersion: version, Plugin: "a", Queue: "a"})
+		version := model.DeployedVersion{Digest: digest, Bytes: 7}
+		err = b.HoldVersion(ctx, model.HeldVersion{DeployedVersion: version, Plugin: "a", Queue: "a"})
 	}
 	if err == nil {
 		err = manage(t, b, b).queues["a"].pinned.Hold(ctx, digest)

@@ -12,6 +12,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/plugin/manifest"
 )
@@ -31,8 +32,8 @@ type pluginState struct {
 
 	deadlineTimer *time.Timer // see enforceTrialDeadline
 
-	deployment atomic.Pointer[broker.Deployment] // as last read
-	compiling  atomic.Int32                      // above 0 while a large version compiles
+	deployment atomic.Pointer[model.Deployment] // as last read
+	compiling  atomic.Int32                     // above 0 while a large version compiles
 
 	// Their owner changes these with Manager.mu held.
 	status life.Status
@@ -90,11 +91,11 @@ func grantedOptions(f *config.File, i int, module []byte, warn func(string, ...a
 }
 
 // wantedIn returns the digest of the version that should run, or "" before the first deploy of a plugin without a source.
-func (v *pluginState) wantedIn(d *broker.Deployment) string { return cmp.Or(d.Digest, v.source.Digest) }
+func (v *pluginState) wantedIn(d *model.Deployment) string { return cmp.Or(d.Digest, v.source.Digest) }
 
 // candidates returns the versions with which v may begin, best first. Only a version that no host has started gives way to the one before it.
 // Otherwise a replaced version would get the messages of its successor.
-func (v *pluginState) candidates(d *broker.Deployment) []string {
+func (v *pluginState) candidates(d *model.Deployment) []string {
 	digests := []string{v.wantedIn(d)}
 	if digests[0] == v.source.Digest {
 		return digests
@@ -140,7 +141,7 @@ type notStarted struct{ digest string }
 
 // Run implements host.Runner.
 func (notStarted) Run(_ context.Context, inv *host.Invocation) host.Result {
-	return host.Result{Settlement: broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}}
+	return host.Result{Settlement: model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}}
 }
 
 // Digest implements host.Runner.

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/registry"
 )
 
@@ -61,7 +62,7 @@ func pullRecord(source string) string { return Digest([]byte(source)) + ".json" 
 func (m *moduleCache) recordPull(source string, got *Module) {
 	digest := Digest(got.Code)
 	m.put(digest, got.Code)
-	if text, err := json.Marshal(broker.DeployedVersion{Digest: digest, From: got.From, Signatures: got.Signatures}); err == nil {
+	if text, err := json.Marshal(model.DeployedVersion{Digest: digest, From: got.From, Signatures: got.Signatures}); err == nil {
 		m.write(pullRecord(source), text)
 		m.write(pullRecord(pinnedName(got.From)), text)
 	}
@@ -73,7 +74,7 @@ func (m *moduleCache) lastPull(source string) (Module, bool) {
 	if pinned := pinnedName(source); err != nil && pinned != "" { // it may have been pulled by a tag
 		text, err = os.ReadFile(m.path(pullRecord(pinned)))
 	}
-	var last broker.DeployedVersion
+	var last model.DeployedVersion
 	if err != nil || json.Unmarshal(text, &last) != nil {
 		return Module{}, false
 	}

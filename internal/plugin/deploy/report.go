@@ -10,11 +10,12 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 )
 
 // report adds versions, capabilities and start failures to a monitor of the heartbeat.
-func (mgr *Manager) report(m *broker.MonitorReport) {
+func (mgr *Manager) report(m *model.MonitorReport) {
 	mgr.mu.Lock()
 	defer mgr.mu.Unlock()
 	v := mgr.queues[m.Queue]
@@ -94,7 +95,7 @@ func (mgr *Manager) reportFailure(ctx context.Context, v *pluginState, digest st
 var errUnmanaged = errors.New("on this host the plugin is a native handler, a push plugin or a development build, which a deployment cannot replace")
 
 // rejectUnmanaged answers a deployment for a runner that is not a module of the config file. Otherwise the deploy command would wait in vain.
-func (mgr *Manager) rejectUnmanaged(ctx context.Context, v *pluginState, d *broker.Deployment) {
+func (mgr *Manager) rejectUnmanaged(ctx context.Context, v *pluginState, d *model.Deployment) {
 	digest := cmp.Or(d.OnTrial(), d.Digest)
 	if digest == v.status.Rejected {
 		return

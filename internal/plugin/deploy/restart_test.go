@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -29,9 +29,9 @@ func TestADeployedVersionThatFailsToStartIsRetried(t *testing.T) {
 			}
 			redistest.Eventually(t, "the deployment", func() bool {
 				was, _ := b.Deployment(t.Context(), "a")
-				to := was.Deploy(broker.DeployedVersion{Digest: digest})
+				to := was.Deploy(model.DeployedVersion{Digest: digest})
 				if name == "shadow" {
-					to = was.TryShadow(broker.DeployedVersion{Digest: digest})
+					to = was.TryShadow(model.DeployedVersion{Digest: digest})
 				}
 				_, err := b.ChangeDeployment(t.Context(), was, to)
 				return err == nil

@@ -8,18 +8,19 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/plugin/registry"
 )
 
 // meetSource reconciles d with the config file's module, and reports whether d changed.
-func (mgr *Manager) meetSource(v *pluginState, d broker.Deployment) (broker.Deployment, bool) {
+func (mgr *Manager) meetSource(v *pluginState, d model.Deployment) (model.Deployment, bool) {
 	if v.source.Digest == "" {
 		return d, false
 	}
 	if known, _ := d.Version(v.source.Digest); known.Aborted && v.sourceChanged && !v.registered {
 		mgr.Log.Warn("the config file's module is not deployed, because it was aborted as a canary; parley plugin deploy ships it regardless",
-			slog.String("plugin", v.name), slog.String("version", broker.ShortDigest(known.Digest)))
+			slog.String("plugin", v.name), slog.String("version", model.ShortDigest(known.Digest)))
 	} else if v.sourceChanged && !v.registered && isEarlierSource(&d, v.source.Digest) {
 		return restoreSource(d, v.source), true
 	}
@@ -30,13 +31,13 @@ func (mgr *Manager) meetSource(v *pluginState, d broker.Deployment) (broker.Depl
 
 // isEarlierSource reports whether digest is a former source, so that a host starting with it would be assumed to have an outdated
 // config file. The current source is not, so the second host to see a change does not undo what an operator did since the first.
-func isEarlierSource(d *broker.Deployment, digest string) bool {
+func isEarlierSource(d *model.Deployment, digest string) bool {
 	_, kept := d.Version(digest)
 	return d.Source != "" && d.Source != digest && (kept || slices.Contains(d.OtherSources, digest))
 }
 
 // restoreSource makes an earlier source the current one, and runs it.
-func restoreSource(d broker.Deployment, source broker.DeployedVersion) broker.Deployment {
+func restoreSource(d model.Deployment, source model.DeployedVersion) model.Deployment {
 	if slices.Index(d.WayBack(), source.Digest) > 0 {
 		d, _ = d.RollBack(source.Digest) // the version is in the history. Unlike a deploy, this also withdraws the later versions from workflows
 	}
@@ -48,8 +49,8 @@ func restoreSource(d broker.Deployment, source broker.DeployedVersion) broker.De
 
 // RestoreSources deploys each source of f that is an earlier version of its plugin, which a starting host would not do. New sources are
 // left to the hosts, which validate them. After an error it can be repeated.
-func RestoreSources(ctx context.Context, store broker.Deployments, registries registry.Client, f *config.File, dryRun bool) ([]broker.Change, error) {
-	var changes []broker.Change
+func RestoreSources(ctx context.Context, store model.Deployments, registries registry.Client, f *config.File, dryRun bool) ([]model.Change, error) {
+	var changes []model.Change
 	for i := range f.Plugins {
 		p := &f.Plugins[i]
 		d, err := store.Deployment(ctx, p.Name)
@@ -63,7 +64,7 @@ func RestoreSources(ctx context.Context, store broker.Deployments, registries re
 		if m.Code == nil { // the hosts decide what to do about unreadable signatures
 			return changes, f.Refuse(err, "plugins", i, "source")
 		}
-		source := broker.DeployedVersion{Digest: Digest(m.Code), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
+		source := model.DeployedVersion{Digest: Digest(m.Code), Bytes: len(m.Code), From: m.From, Signatures: m.Signatures}
 		if !isEarlierSource(&d, source.Digest) {
 			continue
 		}
@@ -72,24 +73,24 @@ func RestoreSources(ctx context.Context, store broker.Deployments, registries re
 				return changes, err
 			}
 		}
-		detail := "source " + broker.ShortDigest(d.Source) + " → " + broker.ShortDigest(source.Digest)
-		changes = append(changes, broker.Change{Action: broker.ActionAlter, Kind: "plugin", Name: p.Name, Detail: detail})
+		detail := "source " + model.ShortDigest(d.Source) + " → " + model.ShortDigest(source.Digest)
+		changes = append(changes, model.Change{Action: model.ActionAlter, Kind: "plugin", Name: p.Name, Detail: detail})
 	}
 	return changes, nil
 }
 
-func storeRestored(ctx context.Context, store broker.Deployments, plugin string, source broker.DeployedVersion, code []byte) error {
+func storeRestored(ctx context.Context, store model.Deployments, plugin string, source model.DeployedVersion, code []byte) error {
 	if _, err := store.StoreModule(ctx, code); err != nil {
 		return err
 	}
-	_, err := update(ctx, store, plugin, func(d broker.Deployment) (broker.Deployment, bool, error) {
+	_, err := update(ctx, store, plugin, func(d model.Deployment) (model.Deployment, bool, error) {
 		return restoreSource(d, source), isEarlierSource(&d, source.Digest), nil
 	})
 	return err
 }
 
 // update reads a deployment, and stores the result of change if that reports one. It starts again if another change was quicker.
-func update(ctx context.Context, store broker.Deployments, plugin string, change func(broker.Deployment) (broker.Deployment, bool, error)) (broker.Deployment, error) {
+func update(ctx context.Context, store model.Deployments, plugin string, change func(model.Deployment) (model.Deployment, bool, error)) (model.Deployment, error) {
 	for {
 		was, err := store.Deployment(ctx, plugin)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/text/english"
 )
@@ -95,12 +96,12 @@ func (v *pluginState) startError(digest string, err error) error {
 	if digest == v.source.Digest {
 		return v.file.Refuse(err, "plugins", v.index, "source")
 	}
-	return broker.ErrInvalid.With("the deployed version %s of plugin %s cannot run with this config file: %s", broker.ShortDigest(digest), v.name, errorText(err))
+	return broker.ErrInvalid.With("the deployed version %s of plugin %s cannot run with this config file: %s", model.ShortDigest(digest), v.name, errorText(err))
 }
 
 // logOverride explains how to run the config file's source when another version is deployed. If config files have named several sources, somebody
 // may have restored this one on purpose, so that is a warning.
-func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.Deployment) {
+func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *model.Deployment) {
 	if d.Digest == "" || v.source.Digest == "" || d.Digest == v.source.Digest {
 		return
 	}
@@ -110,7 +111,7 @@ func (mgr *Manager) logOverride(ctx context.Context, v *pluginState, d *broker.D
 	}
 	remedy := english.Command("plugin deploy %s", v.name) + ", with the source as --file, --dir or --from"
 	if _, kept := d.Version(v.source.Digest); kept {
-		remedy = english.Command("plugin rollback %s --to %s", v.name, broker.ShortDigest(v.source.Digest))
+		remedy = english.Command("plugin rollback %s --to %s", v.name, model.ShortDigest(v.source.Digest))
 	}
 	text := "the deployed version overrides the config file's unchanged source"
 	if known, _ := d.Version(v.source.Digest); known.Aborted {

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 )
 
@@ -61,7 +62,7 @@ func (mgr *Manager) perform(ctx context.Context, v *pluginState, action life.Act
 }
 
 // deliver tells v its deployment.
-func (mgr *Manager) deliver(ctx context.Context, v *pluginState, d broker.Deployment) {
+func (mgr *Manager) deliver(ctx context.Context, v *pluginState, d model.Deployment) {
 	v.deployment.Store(&d)
 	mgr.verifier.learn(&d)
 	stable, _ := d.Version(d.Digest)
@@ -113,10 +114,10 @@ func (mgr *Manager) recordStart(ctx context.Context, v *pluginState, digest stri
 	if seen, _ := v.deployment.Load().Version(digest); !seen.Unstarted {
 		return nil
 	}
-	_, err := update(ctx, mgr.store, v.name, func(d broker.Deployment) (broker.Deployment, bool, error) {
-		i := slices.IndexFunc(d.History, func(version broker.DeployedVersion) bool { return version.Digest == digest })
+	_, err := update(ctx, mgr.store, v.name, func(d model.Deployment) (model.Deployment, bool, error) {
+		i := slices.IndexFunc(d.History, func(version model.DeployedVersion) bool { return version.Digest == digest })
 		if i < 0 && digest != v.source.Digest { // a source may not be registered yet
-			return d, false, broker.ErrDeployedMeanwhile.With("version %s was withdrawn", broker.ShortDigest(digest))
+			return d, false, broker.ErrDeployedMeanwhile.With("version %s was withdrawn", model.ShortDigest(digest))
 		}
 		if i < 0 || !d.History[i].Unstarted {
 			return d, false, nil

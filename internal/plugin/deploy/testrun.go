@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 )
 
@@ -16,7 +17,7 @@ import (
 // version is a prefix of its digest, or "" for the one on trial or else the running one. A template's plugin is loaded first, through the queue of
 // loads, so that the host has made room for its code. It is part of Parley's implementation: use package admin.
 func (mgr *Manager) ForTest(ctx context.Context, plugin, version string) (code []byte, o guest.Options, entry *config.Plugin, err error) {
-	var d broker.Deployment
+	var d model.Deployment
 	var described description
 	var running string
 	for described.options == nil {
@@ -47,7 +48,7 @@ func (mgr *Manager) ForTest(ctx context.Context, plugin, version string) (code [
 }
 
 // describeForTest runs in follow. It returns no description while a template's plugin is not loaded with its current values.
-func (mgr *Manager) describeForTest(ctx context.Context, d broker.Deployment) (_ description, running string, _ error) {
+func (mgr *Manager) describeForTest(ctx context.Context, d model.Deployment) (_ description, running string, _ error) {
 	var v *pluginState
 	if i := slices.IndexFunc(mgr.plugins, func(v *pluginState) bool { return v.name == d.Plugin }); i >= 0 {
 		v = mgr.plugins[i]

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/rollout"
 	"parley/internal/workflow"
 )
@@ -39,13 +40,13 @@ type trial struct {
 	loops   sync.WaitGroup
 
 	// Only run uses these.
-	reported   broker.TrialReport // by this host so far
-	unreported broker.Trial       // counters of a shadow
-	condemning *broker.Trial      // the counts that have stopped the canary; later ones may be better
-	known      int                // buckets of groups that any host has sent back to the stable version
+	reported   model.TrialReport // by this host so far
+	unreported model.Trial       // counters of a shadow
+	condemning *model.Trial      // the counts that have stopped the canary; later ones may be better
+	known      int               // buckets of groups that any host has sent back to the stable version
 }
 
-func newTrial(mgr *Manager, d *broker.Deployment, current, next *guest.Plugin) *trial {
+func newTrial(mgr *Manager, d *model.Deployment, current, next *guest.Plugin) *trial {
 	t := &trial{
 		plugin: d.Plugin, store: mgr.store, log: mgr.Log, number: d.Trial, share: d.Canary.Share, next: next, updated: make(chan struct{}, 1), changes: mgr.changes,
 	}
@@ -67,7 +68,7 @@ func (t *trial) runner() host.Runner {
 }
 
 // recordedIn reports whether d records this trial. It compares the digest too, because trial numbers repeat after Redis has lost data.
-func (t *trial) recordedIn(d *broker.Deployment) bool {
+func (t *trial) recordedIn(d *model.Deployment) bool {
 	return t.number == d.Trial && t.next.Digest() == d.OnTrial()
 }
 
@@ -120,7 +121,7 @@ func (t *trial) run(ctx context.Context) {
 
 // exchange reports this host's counters, reads the totals of all hosts, and aborts a canary that fails too often.
 func (t *trial) exchange(ctx context.Context) error {
-	own := broker.TrialReport{Known: t.known}
+	own := model.TrialReport{Known: t.known}
 	if t.canary != nil {
 		counts := t.canary.Trial()
 		own.Canary, own.Current = counts.Canary.Less(t.reported.Canary), counts.Current.Less(t.reported.Current)
@@ -142,7 +143,7 @@ func (t *trial) exchange(ctx context.Context) error {
 	}
 	t.known += len(back)
 	if t.canary == nil {
-		t.unreported = broker.Trial{}
+		t.unreported = model.Trial{}
 		return nil
 	}
 	t.reported.Add(&own.Trial)
@@ -160,7 +161,7 @@ func (t *trial) exchange(ctx context.Context) error {
 }
 
 // abort ends a canary on all hosts, unless another host already has.
-func (t *trial) abort(ctx context.Context, counts *broker.Trial) error {
+func (t *trial) abort(ctx context.Context, counts *model.Trial) error {
 	t.canary.Stop()
 	d, err := t.store.Deployment(ctx, t.plugin)
 	if err != nil || !t.recordedIn(&d) {
@@ -180,11 +181,11 @@ func (t *trial) abort(ctx context.Context, counts *broker.Trial) error {
 	return nil
 }
 
-func (t *trial) report(m *broker.MonitorReport) {
+func (t *trial) report(m *model.MonitorReport) {
 	m.OnTrial = t.next.Digest()
 	if t.canary != nil {
 		m.Canary, m.Current = t.canary.Counts()
-		for _, own := range []*broker.Tally{&m.Canary, &m.Current} { // this host may have taken back the counts of others
+		for _, own := range []*model.Tally{&m.Canary, &m.Current} { // this host may have taken back the counts of others
 			own.Units = max(own.Units, 0)
 			own.Failed = min(max(own.Failed, 0), own.Units)
 		}

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/rollout"
 )
 
 // enforceTrialDeadline ends the trial of d if its deadline has passed, and returns the deployment. Otherwise it has v followed again
 // at the deadline. It does not depend on a running trial, since a host may have rejected the version.
-func (mgr *Manager) enforceTrialDeadline(ctx context.Context, v *pluginState, d broker.Deployment) (broker.Deployment, error) {
+func (mgr *Manager) enforceTrialDeadline(ctx context.Context, v *pluginState, d model.Deployment) (model.Deployment, error) {
 	if v.deadlineTimer != nil {
 		v.deadlineTimer.Stop()
 	}
@@ -24,7 +25,7 @@ func (mgr *Manager) enforceTrialDeadline(ctx context.Context, v *pluginState, d 
 		return d, err
 	}
 	left := d.TrialDeadline.Sub(now)
-	var counts broker.Trial
+	var counts model.Trial
 	if left <= 0 {
 		if counts, err = mgr.store.Trial(ctx, v.name, d.Trial); err != nil {
 			return d, err

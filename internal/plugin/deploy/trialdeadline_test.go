@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/plugin/rollout"
 	"parley/internal/testkit/redistest"
 )
@@ -30,10 +30,10 @@ func TestAStartingHostEndsAnOverdueTrial(t *testing.T) {
 				t.Fatal(err)
 			}
 			was, _ := b.Deployment(ctx, "a")
-			tried := was.Try(broker.DeployedVersion{Digest: digest}, 0.5)
+			tried := was.Try(model.DeployedVersion{Digest: digest}, 0.5)
 			tried.TrialDeadline = time.Now().Add(-c.overdue)
 			if _, err = b.ChangeDeployment(ctx, was, tried); err == nil {
-				_, _, err = b.CountTrial(ctx, "a", tried.Trial, broker.TrialReport{Trial: broker.Trial{Waiting: c.waiting}})
+				_, _, err = b.CountTrial(ctx, "a", tried.Trial, model.TrialReport{Trial: model.Trial{Waiting: c.waiting}})
 			}
 			if err != nil {
 				t.Fatal(err)

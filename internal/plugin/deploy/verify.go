@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/signature"
 )
 
@@ -74,7 +75,7 @@ func (t *verifier) add(digest string, signatures []broker.ModuleSignature) {
 	}
 }
 
-func (t *verifier) learn(d *broker.Deployment) {
+func (t *verifier) learn(d *model.Deployment) {
 	for i := range d.History {
 		t.add(d.History[i].Digest, d.History[i].Signatures)
 	}

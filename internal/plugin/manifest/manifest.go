@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/runner/packed"
 )
 
@@ -50,7 +51,7 @@ func (m *Manifest) check(d config.Document) error {
 	if m.Name == "" {
 		return d.Refuse(fmt.Errorf("name is missing: set it to the plugin's name"))
 	}
-	if err := broker.CheckTypeName("plugin", m.Name); err != nil {
+	if err := model.CheckTypeName("plugin", m.Name); err != nil {
 		return d.Refuse(err, "name")
 	}
 	if m.ABI != ABI {
@@ -62,7 +63,7 @@ func (m *Manifest) check(d config.Document) error {
 		}
 	}
 	for i, t := range m.Types {
-		if err := broker.CheckTypeName("message type", t); err != nil {
+		if err := model.CheckTypeName("message type", t); err != nil {
 			return d.Refuse(err, "types", i)
 		}
 	}

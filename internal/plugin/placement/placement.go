@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -48,7 +49,7 @@ type Template struct {
 // Placement is one host's view. Until it has joined, it ranks first for every queue. It is safe for concurrent use.
 type Placement struct {
 	store  Store
-	waker  broker.Waker
+	waker  model.Waker
 	name   string
 	checks chan struct{} // semaphore
 
@@ -63,7 +64,7 @@ type Placement struct {
 }
 
 // New returns the placement of the host with that name.
-func New(name string, store Store, waker broker.Waker) *Placement {
+func New(name string, store Store, waker model.Waker) *Placement {
 	return &Placement{store: store, waker: waker, name: name, checks: make(chan struct{}, checksAtOnce), loaded: map[string]bool{}}
 }
 

@@ -19,7 +19,7 @@ const (
 	checksAtOnce = 16
 )
 
-// Wakes implements broker.Waker for the host's readers. It delays the wake-ups of quiet queues that another host should take, and drops them if that has.
+// Wakes implements model.Waker for the host's readers. It delays the wake-ups of quiet queues that another host should take, and drops them if that has.
 func (p *Placement) Wakes(ctx context.Context, wake func(queue string)) error {
 	w := &watch{Placement: p, ctx: ctx, act: wake, timers: map[string]*time.Timer{}}
 	return p.waker.Wakes(ctx, func(queue string) {

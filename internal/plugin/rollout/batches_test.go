@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // retrier retries that share of its messages.
@@ -21,10 +22,10 @@ type retrier struct {
 
 func (r retrier) Digest() string { return r.digest }
 func (r retrier) Run(_ context.Context, inv *host.Invocation) host.Result {
-	s := broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictCommit}
+	s := model.Settlement{Unit: inv.Unit, Verdict: model.VerdictCommit}
 	for i, m := range inv.Unit.Messages {
 		if rand.New(rand.NewPCG(uint64(m.SequenceNumber), 1)).Float64() < r.share {
-			s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectRetry, Index: i})
+			s.Effects = append(s.Effects, model.Effect{Kind: model.EffectRetry, Index: i})
 		}
 	}
 	return host.Result{Settlement: s}
@@ -36,7 +37,7 @@ func TestACanaryOfBatchesIsJudgedByItsShareOfFailedMessages(t *testing.T) {
 		for _, share := range []float64{0.01, 1} {
 			c := NewCanary(retrier{digest: "old", share: 0.01}, retrier{digest: "new", share: share}, 0.5)
 			for n := range 2000 {
-				u := &broker.Unit{Messages: make([]broker.Message, top)}
+				u := &model.Unit{Messages: make([]broker.Message, top)}
 				for i := range top {
 					u.Messages[i].SequenceNumber = int64(n*top + i + 1)
 				}
@@ -55,14 +56,14 @@ func TestACanaryOfBatchesIsJudgedByItsShareOfFailedMessages(t *testing.T) {
 
 // rows handles each message by its sequence number. A row that panics fails the whole unit.
 func rows(digest string, isDead, panics func(number int64) bool) *fake {
-	return &fake{digest: digest, handle: func(inv *host.Invocation) (s broker.Settlement) {
+	return &fake{digest: digest, handle: func(inv *host.Invocation) (s model.Settlement) {
 		for i, m := range inv.Unit.Messages {
 			if panics(m.SequenceNumber) {
-				return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonTrap}
+				return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonTrap}
 			} else if isDead(m.SequenceNumber) {
-				s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectDeadLetter, Index: i, Reason: "Bad", Text: "no such part"})
+				s.Effects = append(s.Effects, model.Effect{Kind: model.EffectDeadLetter, Index: i, Reason: "Bad", Text: "no such part"})
 			} else {
-				s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{MessageID: fmt.Sprint(m.SequenceNumber)}})
+				s.Effects = append(s.Effects, model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{MessageID: fmt.Sprint(m.SequenceNumber)}})
 			}
 		}
 		return s
@@ -75,7 +76,7 @@ func everyNth(n int64) func(int64) bool { return func(number int64) bool { retur
 
 // nthUnit has the sequence numbers from n*size+1 on.
 func nthUnit(n, size int, inSessions bool) *host.Invocation {
-	u := &broker.Unit{Messages: make([]broker.Message, size)}
+	u := &model.Unit{Messages: make([]broker.Message, size)}
 	for i := range size {
 		u.Messages[i].SequenceNumber = int64(n*size + i + 1)
 	}
@@ -85,7 +86,7 @@ func nthUnit(n, size int, inSessions bool) *host.Invocation {
 	return &host.Invocation{Queue: "in", Attempt: 1, Unit: u, Now: time.Now}
 }
 
-func runUnits(t *testing.T, c *Canary, units, size int, inSessions bool) broker.Trial {
+func runUnits(t *testing.T, c *Canary, units, size int, inSessions bool) model.Trial {
 	for n := range units {
 		inv := nthUnit(n, size, inSessions)
 		inv.Digest = c.Version(inv)
@@ -105,17 +106,17 @@ func TestACanaryThatSparesOnlyTheFirstMessageOfEachUnitIsAborted(t *testing.T) {
 }
 
 func TestOneBadRowDoesNotCostACanaryItsBatch(t *testing.T) {
-	onlyCalls := &fake{digest: "new", handle: func(*host.Invocation) broker.Settlement {
-		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectDeadLetter, Index: 99, Reason: "Bad", Text: "no such part"}}}
+	onlyCalls := &fake{digest: "new", handle: func(*host.Invocation) model.Settlement {
+		return model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Index: 99, Reason: "Bad", Text: "no such part"}}}
 	}}
 	c := NewCanary(rows("old", noRow, noRow), onlyCalls, 1)
 	inv := nthUnit(0, 100, false)
 	inv.Digest = c.Version(inv)
 	s := c.Run(t.Context(), inv).Settlement
-	if s.Verdict != broker.VerdictCommit || !s.Trial || len(s.Effects) != 1 {
+	if s.Verdict != model.VerdictCommit || !s.Trial || len(s.Effects) != 1 {
 		t.Fatalf("got the verdict %d with %d effects", s.Verdict, len(s.Effects))
 	}
-	if e := s.Effects[0]; e.Kind != broker.EffectRetry || e.Index != 99 || e.After != 0 || !strings.HasPrefix(e.Text, "Bad: no such part; a canary makes no dead letters") {
+	if e := s.Effects[0]; e.Kind != model.EffectRetry || e.Index != 99 || e.After != 0 || !strings.HasPrefix(e.Text, "Bad: no such part; a canary makes no dead letters") {
 		t.Errorf("the bad row got %+v", e)
 	}
 	if counts := c.Trial().Canary; counts.Units != 100 || counts.Failed != 1 {
@@ -129,7 +130,7 @@ func TestACanaryCommitsNoSendsBesideADeadLetter(t *testing.T) {
 	inv := nthUnit(0, 100, false)
 	inv.Digest = c.Version(inv)
 	s := c.Run(t.Context(), inv).Settlement
-	if counts := c.Trial().Canary; s.Verdict != broker.VerdictRollback || !s.Trial || counts != (broker.Tally{Units: 100, Failed: 1, Discarded: 99}) {
+	if counts := c.Trial().Canary; s.Verdict != model.VerdictRollback || !s.Trial || counts != (model.Tally{Units: 100, Failed: 1, Discarded: 99}) {
 		t.Errorf("got the verdict %d, and the counts %+v", s.Verdict, counts)
 	}
 }
@@ -151,9 +152,9 @@ func TestEachDeadLetterOfABatchIsEvidence(t *testing.T) {
 }
 
 func TestDifferingEffectsAreCountedBesideOmittedOnes(t *testing.T) {
-	sends := func(bodies string) (effects []broker.Effect) {
+	sends := func(bodies string) (effects []model.Effect) {
 		for _, body := range bodies {
-			effects = append(effects, broker.Effect{Kind: broker.EffectSendTo, Message: broker.Outgoing{Body: []byte{byte(body)}}})
+			effects = append(effects, model.Effect{Kind: model.EffectSendTo, Message: broker.Outgoing{Body: []byte{byte(body)}}})
 		}
 		return effects
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -24,7 +25,7 @@ func TestACanaryTurnsNoQueueOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = b.Close() })
-	for i, handle := range []func(*host.Invocation) broker.Settlement{breaks, buries, buriesOne} {
+	for i, handle := range []func(*host.Invocation) model.Settlement{breaks, buries, buriesOne} {
 		for _, scope := range []string{"message", "queue"} {
 			t.Run(fmt.Sprint(i, " ", scope), func(t *testing.T) {
 				name := fmt.Sprint("q", i, scope)
@@ -39,17 +40,17 @@ func TestACanaryTurnsNoQueueOff(t *testing.T) {
 	}
 }
 
-func failsAtAll(t *testing.T, b *redisbroker.Broker, queue string, handle func(*host.Invocation) broker.Settlement) {
+func failsAtAll(t *testing.T, b *redisbroker.Broker, queue string, handle func(*host.Invocation) model.Settlement) {
 	const sessions, each = 20, 5
 	var mu sync.Mutex
 	handled, total := map[string][]string{}, 0
-	current := &fake{digest: "old", handle: func(inv *host.Invocation) broker.Settlement {
+	current := &fake{digest: "old", handle: func(inv *host.Invocation) model.Settlement {
 		mu.Lock()
 		defer mu.Unlock()
 		m := inv.Unit.Messages[0]
 		handled[m.SessionID] = append(handled[m.SessionID], string(m.Body))
 		total++
-		return broker.Settlement{}
+		return model.Settlement{}
 	}}
 	c := NewCanary(current, &fake{digest: "new", handle: handle}, 0.5)
 	serve(t, host.Config{

@@ -12,12 +12,13 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
 // caller makes the calls "METHOD URL BODY" and sends on their responses. It counts those that reach the network.
 func caller(sent *int, calls ...string) *fake {
-	return &fake{handle: func(inv *host.Invocation) (s broker.Settlement) {
+	return &fake{handle: func(inv *host.Invocation) (s model.Settlement) {
 		for _, call := range calls {
 			f := strings.SplitN(call, " ", 3)
 			req, _ := outbound.NewRequest(f[0], f[1], []byte(f[2]))
@@ -29,7 +30,7 @@ func caller(sent *int, calls ...string) *fake {
 				return breaks(inv)
 			}
 			resp, _ := perform(context.Background())
-			s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectSendTo, Message: broker.Outgoing{Body: resp.Body}})
+			s.Effects = append(s.Effects, model.Effect{Kind: model.EffectSendTo, Message: broker.Outgoing{Body: resp.Body}})
 		}
 		return s
 	}}
@@ -65,12 +66,12 @@ func TestAShadowGetsRecordedResponsesAndNeverCallsOut(t *testing.T) {
 }
 
 func TestACanaryIsJudgedByItsShareOfPostponements(t *testing.T) {
-	postpones := func(*host.Invocation) broker.Settlement { return broker.Settlement{Verdict: broker.VerdictPostpone} }
-	for name, current := range map[string]func(*host.Invocation) broker.Settlement{"shared outage": postpones, "its own outage": commits} {
+	postpones := func(*host.Invocation) model.Settlement { return model.Settlement{Verdict: model.VerdictPostpone} }
+	for name, current := range map[string]func(*host.Invocation) model.Settlement{"shared outage": postpones, "its own outage": commits} {
 		c := NewCanary(&fake{digest: "old", handle: current}, &fake{digest: "new", handle: postpones}, 0.3)
 		for i := range 500 {
 			inv := first(c, "s:"+strconv.Itoa(i))
-			if s := c.Run(t.Context(), inv).Settlement; inv.Digest == "new" && (s.Verdict != broker.VerdictPostpone || !s.Trial) {
+			if s := c.Run(t.Context(), inv).Settlement; inv.Digest == "new" && (s.Verdict != model.VerdictPostpone || !s.Trial) {
 				t.Fatalf("%s: the canary settles %+v", name, s)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -31,25 +31,25 @@ type Canary struct {
 	canaryRequests, currentRequests tally
 
 	mu        sync.Mutex
-	jobCounts broker.Trial  // protected by mu
+	jobCounts model.Trial   // protected by mu
 	replies   recentReplies // protected by mu
 	backHere  []uint16      // those that fell back because of this host, in order; protected by mu
 }
 
-// tally is a broker.Tally that is safe for concurrent use.
+// tally is a model.Tally that is safe for concurrent use.
 type tally struct {
 	mu     sync.Mutex
-	counts broker.Tally
+	counts model.Tally
 }
 
-func (t *tally) add(change broker.Tally) {
+func (t *tally) add(change model.Tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.counts = t.counts.Plus(change)
 }
 
 func (t *tally) addRequest(isUnanswered bool) {
-	change := broker.Tally{Units: 1}
+	change := model.Tally{Units: 1}
 	if isUnanswered {
 		change.Failed = 1
 	}
@@ -57,14 +57,14 @@ func (t *tally) addRequest(isUnanswered bool) {
 }
 
 // addUnit leaves a job to countJob.
-func (t *tally) addUnit(u *broker.Unit, counts broker.Tally) {
+func (t *tally) addUnit(u *model.Unit, counts model.Tally) {
 	isEvidence := counts.Failed > 0 || !workflow.HasOnlyErrors(u)
 	if isEvidence && !isJob(u) {
 		t.add(counts)
 	}
 }
 
-func (t *tally) get() broker.Tally {
+func (t *tally) get() model.Tally {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.counts
@@ -108,14 +108,14 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
-		c.canary.add(broker.FailedTally(inv.Unit))
+		c.canary.add(model.FailedTally(inv.Unit))
 		c.fallBack(inv.Unit) // its handler never ran, so the current version can take the unit at once
 		inv.Digest = c.versions[0].Digest()
 		return c.versions[0].Run(ctx, inv)
 	}
 	res := c.versions[0].Run(ctx, inv)
-	if res.Settlement.Verdict != broker.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
-		c.current.addUnit(inv.Unit, broker.TallyOf(inv.Unit, &res.Settlement))
+	if res.Settlement.Verdict != model.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
+		c.current.addUnit(inv.Unit, model.TallyOf(inv.Unit, &res.Settlement))
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
 			c.currentRequests.addRequest(!hasReply(inv.Unit, res.Settlement.Effects))
 		}
@@ -128,26 +128,26 @@ func (c *Canary) Tries(digest string) bool { return digest == c.share.Digest }
 
 // failed reports whether a handler failed, was postponed, or dead-lettered or retried messages. Both versions are evaluated alike, so an outage that
 // hits both aborts nothing.
-func failed(s *broker.Settlement) bool {
-	return s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone || broker.FailsMessage(s)
+func failed(s *model.Settlement) bool {
+	return s.Verdict == model.VerdictRollback || s.Verdict == model.VerdictPostpone || model.FailsMessage(s)
 }
 
 // mayRepeatWrites reports whether a commit dead-letters a message and also sends or writes. Nothing says which message a write was for, so the
 // current version would repeat those for the dead letter. A handler that calls Retry expects that.
 func mayRepeatWrites(res *host.Result) bool {
 	effects := res.Settlement.Effects
-	hasWrites := len(res.Statements)+res.OmittedStatements > 0 || slices.ContainsFunc(effects, func(e broker.Effect) bool { return !e.SettlesMessage() })
-	return hasWrites && slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter })
+	hasWrites := len(res.Statements)+res.OmittedStatements > 0 || slices.ContainsFunc(effects, func(e model.Effect) bool { return !e.SettlesMessage() })
+	return hasWrites && slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectDeadLetter })
 }
 
 // onTrial counts an attempt of the canary and limits its result: the current version gets each message that it does not commit.
-func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
+func (c *Canary) onTrial(res host.Result, u *model.Unit) host.Result {
 	s := &res.Settlement
-	if s.Verdict == broker.VerdictRelease {
+	if s.Verdict == model.VerdictRelease {
 		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
-	counts := broker.TallyOf(u, s)
+	counts := model.TallyOf(u, s)
 	if !failed(s) {
 		c.noteReply(u, s.Effects)
 		if isEarlyRequest(u) {
@@ -160,7 +160,7 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 		s.Trial = true
 		return res
 	}
-	if s.Verdict == broker.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
+	if s.Verdict == model.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
 		c.canary.addUnit(u, counts)
 		c.judge(u)
 		s.Trial = true
@@ -176,9 +176,9 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 	counts.Discarded = counts.Succeeded()
 	c.canary.addUnit(u, counts)
 	c.fallBack(u)
-	again := broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
-	if s.Verdict != broker.VerdictRollback {
-		again.FailReason, again.FailText = broker.ReasonHandlerError, deadLetterText(s)+noDeadLetters
+	again := model.Settlement{Unit: s.Unit, Verdict: model.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
+	if s.Verdict != model.VerdictRollback {
+		again.FailReason, again.FailText = model.ReasonHandlerError, deadLetterText(s)+noDeadLetters
 	}
 	res.Settlement = again
 	return res
@@ -187,41 +187,41 @@ func (c *Canary) onTrial(res host.Result, u *broker.Unit) host.Result {
 const noDeadLetters = "; a canary makes no dead letters: the version that runs decides"
 
 // retryFailedMessages has a commit pass the messages that it fails to the current version at once.
-func retryFailedMessages(s *broker.Settlement) {
+func retryFailedMessages(s *model.Settlement) {
 	for i := range s.Effects {
 		switch e := &s.Effects[i]; e.Kind {
-		case broker.EffectDeadLetter:
-			text := deadLetterText(&broker.Settlement{Reason: e.Reason, Description: e.Text})
-			*e = broker.Effect{Kind: broker.EffectRetry, Index: e.Index, Text: text + noDeadLetters}
-		case broker.EffectRetry:
+		case model.EffectDeadLetter:
+			text := deadLetterText(&model.Settlement{Reason: e.Reason, Description: e.Text})
+			*e = model.Effect{Kind: model.EffectRetry, Index: e.Index, Text: text + noDeadLetters}
+		case model.EffectRetry:
 			e.After = 0
 		}
 	}
 }
 
 // deadLetterText is the reason and description of the first dead letter of s, or else the error of its first retry.
-func deadLetterText(s *broker.Settlement) string {
+func deadLetterText(s *model.Settlement) string {
 	reason, description := s.Reason, s.Description
-	if i := slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectDeadLetter }); i >= 0 {
+	if i := slices.IndexFunc(s.Effects, func(e model.Effect) bool { return e.Kind == model.EffectDeadLetter }); i >= 0 {
 		reason, description = s.Effects[i].Reason, s.Effects[i].Text
-	} else if i := slices.IndexFunc(s.Effects, func(e broker.Effect) bool { return e.Kind == broker.EffectRetry }); i >= 0 {
+	} else if i := slices.IndexFunc(s.Effects, func(e model.Effect) bool { return e.Kind == model.EffectRetry }); i >= 0 {
 		return s.Effects[i].RetryText()
 	}
-	return strings.TrimSuffix(cmp.Or(reason, broker.OutcomeDeadLettered)+": "+description, ": ")
+	return strings.TrimSuffix(cmp.Or(reason, model.OutcomeDeadLettered)+": "+description, ": ")
 }
 
 // Refused implements host.Versioned.
-func (c *Canary) Refused(u *broker.Unit) {
-	if all := broker.FailedTally(u); workflow.HasOnlyErrors(u) {
+func (c *Canary) Refused(u *model.Unit) {
+	if all := model.FailedTally(u); workflow.HasOnlyErrors(u) {
 		c.canary.add(all)
 	} else if !isJob(u) {
-		c.canary.add(all.Less(broker.Tally{Units: all.Units})) // it was counted as a commit
+		c.canary.add(all.Less(model.Tally{Units: all.Units})) // it was counted as a commit
 	}
 	c.fallBack(u)
 }
 
 // fallBack follows a failure of the canary, and moves u's group back to the current version.
-func (c *Canary) fallBack(u *broker.Unit) {
+func (c *Canary) fallBack(u *model.Unit) {
 	if u.Group != "" {
 		if part := c.share.Part(u.Group); c.goBack(part) {
 			c.mu.Lock()
@@ -234,7 +234,7 @@ func (c *Canary) fallBack(u *broker.Unit) {
 
 // judge stops the canary if this host's counts show that it is worse, and signals Alarm. Jobs are judged only by the sum of all
 // hosts, because one host takes back what another has counted.
-func (c *Canary) judge(u *broker.Unit) {
+func (c *Canary) judge(u *model.Unit) {
 	if !isJob(u) && Worse(c.canary.get(), c.current.get()) {
 		c.stopped.Store(true)
 	}
@@ -272,7 +272,7 @@ func (c *Canary) WentBack(n int) []uint16 {
 }
 
 // Counts returns what this host has counted of both versions.
-func (c *Canary) Counts() (canary, current broker.Tally) {
+func (c *Canary) Counts() (canary, current model.Tally) {
 	counts := c.Trial()
 	return counts.Canary, counts.Current
 }

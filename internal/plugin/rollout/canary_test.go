@@ -8,25 +8,26 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
-func commits(*host.Invocation) broker.Settlement { return broker.Settlement{} }
+func commits(*host.Invocation) model.Settlement { return model.Settlement{} }
 
-func breaks(*host.Invocation) broker.Settlement {
-	return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonTrap, FailText: "unreachable", Pause: -1}
+func breaks(*host.Invocation) model.Settlement {
+	return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonTrap, FailText: "unreachable", Pause: -1}
 }
 
-func buries(*host.Invocation) broker.Settlement {
-	return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "No", Effects: nil}
+func buries(*host.Invocation) model.Settlement {
+	return model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "No", Effects: nil}
 }
 
-func buriesOne(*host.Invocation) broker.Settlement {
-	return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}, {Kind: broker.EffectDeadLetter}}}
+func buriesOne(*host.Invocation) model.Settlement {
+	return model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "out"}, {Kind: model.EffectDeadLetter}}}
 }
 
 // first is the first attempt at a unit of group.
 func first(c *Canary, group string) *host.Invocation {
-	inv := &host.Invocation{Queue: "q", Attempt: 1, Unit: &broker.Unit{Group: group, Messages: make([]broker.Message, 1)}}
+	inv := &host.Invocation{Queue: "q", Attempt: 1, Unit: &model.Unit{Group: group, Messages: make([]broker.Message, 1)}}
 	inv.Digest = c.Version(inv)
 	return inv
 }
@@ -34,11 +35,11 @@ func first(c *Canary, group string) *host.Invocation {
 // TestWhatACanaryFailsAtLeavesNothing: whatever it does instead of a commit becomes a rollback without effects, on trial and without a pause, and its group
 // goes back for good.
 func TestWhatACanaryFailsAtLeavesNothing(t *testing.T) {
-	for name, handle := range map[string]func(*host.Invocation) broker.Settlement{"breaks": breaks, "buries": buries, "buries one": buriesOne} {
+	for name, handle := range map[string]func(*host.Invocation) model.Settlement{"breaks": breaks, "buries": buries, "buries one": buriesOne} {
 		c := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", handle: handle}, 1)
 		inv := first(c, "s:a")
 		s := c.Run(t.Context(), inv).Settlement
-		if inv.Digest != "new" || s.Verdict != broker.VerdictRollback || !s.Trial || s.Pause != 0 || len(s.Effects) > 0 || s.FailReason == "" || s.Unit != inv.Unit {
+		if inv.Digest != "new" || s.Verdict != model.VerdictRollback || !s.Trial || s.Pause != 0 || len(s.Effects) > 0 || s.FailReason == "" || s.Unit != inv.Unit {
 			t.Errorf("%s: version %s settles %+v", name, inv.Digest, s)
 		}
 		if a, b := first(c, "s:a").Digest, first(c, "s:b").Digest; a != "old" || b != "new" {
@@ -47,7 +48,7 @@ func TestWhatACanaryFailsAtLeavesNothing(t *testing.T) {
 		if parts := c.WentBack(0); len(parts) != 1 || parts[0] != c.share.Part("s:a") || len(c.WentBack(1)) != 0 {
 			t.Errorf("%s: parts %v went back", name, parts)
 		}
-		if canary, _ := c.Counts(); canary != (broker.Tally{Units: 1, Failed: 1}) {
+		if canary, _ := c.Counts(); canary != (model.Tally{Units: 1, Failed: 1}) {
 			t.Errorf("%s: counted %+v", name, canary)
 		}
 	}
@@ -56,11 +57,11 @@ func TestWhatACanaryFailsAtLeavesNothing(t *testing.T) {
 func TestACommitOfACanaryThatIsRefusedCountsAsAFailure(t *testing.T) {
 	c := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", handle: commits}, 1)
 	inv := first(c, "s:a")
-	if s := c.Run(t.Context(), inv).Settlement; s.Verdict != broker.VerdictCommit || !s.Trial {
+	if s := c.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictCommit || !s.Trial {
 		t.Errorf("settled %+v", s)
 	}
 	c.Refused(inv.Unit)
-	if canary, _ := c.Counts(); canary != (broker.Tally{Units: 1, Failed: 1}) || first(c, "s:a").Digest != "old" {
+	if canary, _ := c.Counts(); canary != (model.Tally{Units: 1, Failed: 1}) || first(c, "s:a").Digest != "old" {
 		t.Errorf("counted %+v", canary)
 	}
 }
@@ -69,7 +70,7 @@ func TestACommitOfACanaryThatIsRefusedCountsAsAFailure(t *testing.T) {
 func TestACanaryThatDoesNotStartHoldsUpNothing(t *testing.T) {
 	c := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: fmt.Errorf("%w: no memory", host.ErrNotStarted)}, 1)
 	inv := first(c, "s:a")
-	if res := c.Run(t.Context(), inv); res.Fault != nil || res.Settlement.Verdict != broker.VerdictCommit || res.Settlement.Trial || inv.Digest != "old" {
+	if res := c.Run(t.Context(), inv); res.Fault != nil || res.Settlement.Verdict != model.VerdictCommit || res.Settlement.Trial || inv.Digest != "old" {
 		t.Errorf("version %s: %+v", inv.Digest, res)
 	}
 	away := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: host.ErrNoAnswer}, 1)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/jsondiff"
 )
 
@@ -17,17 +17,17 @@ const maxFields = 10
 
 // Differences names up to ten fields in which settlement b differs from a: outcome, reason, or an effect's field such as
 // effects[0].body.total, whose last part is a member of a JSON body. Error texts are not compared.
-func Differences(a, b *broker.Settlement) []string {
+func Differences(a, b *model.Settlement) []string {
 	d := differences{}
 	switch {
 	case a.Verdict != b.Verdict:
 		d.add("outcome")
-	case a.Verdict == broker.VerdictRollback || a.Verdict == broker.VerdictPostpone:
+	case a.Verdict == model.VerdictRollback || a.Verdict == model.VerdictPostpone:
 		d.scalars("reason", a.FailReason, b.FailReason)
-	case a.Verdict == broker.VerdictDeadLetter:
+	case a.Verdict == model.VerdictDeadLetter:
 		d.scalars("reason", a.Reason, b.Reason)
 		d.scalars("description", a.Description, b.Description)
-	case a.Verdict == broker.VerdictCommit:
+	case a.Verdict == model.VerdictCommit:
 		if len(a.Effects) != len(b.Effects) {
 			d.add("effects")
 		}
@@ -40,8 +40,8 @@ func Differences(a, b *broker.Settlement) []string {
 
 // differingMessages estimates for how many messages of a unit two different commits differ, and returns the index of an example. Only a dead
 // letter or a retry names its message, so each other effect that differs stands for one.
-func differingMessages(messages int, a, b *broker.Settlement) (count, example int) {
-	failuresA, failuresB := broker.OwnFailures(a), broker.OwnFailures(b)
+func differingMessages(messages int, a, b *model.Settlement) (count, example int) {
+	failuresA, failuresB := model.OwnFailures(a), model.OwnFailures(b)
 	for i := messages - 1; i >= 0; i-- {
 		if !reflect.DeepEqual(failuresA[i], failuresB[i]) {
 			count, example = count+1, i
@@ -51,14 +51,14 @@ func differingMessages(messages int, a, b *broker.Settlement) (count, example in
 }
 
 // differingEffects counts the effects of the longer list that the other lacks or has in another form.
-func differingEffects(longer, shorter []broker.Effect) int {
+func differingEffects(longer, shorter []model.Effect) int {
 	if len(longer) < len(shorter) {
 		longer, shorter = shorter, longer
 	}
 	count := len(longer) - len(shorter)
 	for i := range shorter {
 		candidates := longer[:len(longer)-len(shorter[i:])+1]
-		omitted := max(0, slices.IndexFunc(candidates, func(e broker.Effect) bool { return reflect.DeepEqual(e, shorter[i]) }))
+		omitted := max(0, slices.IndexFunc(candidates, func(e model.Effect) bool { return reflect.DeepEqual(e, shorter[i]) }))
 		var d differences
 		d.effect("", &longer[omitted], &shorter[i])
 		count, longer = count+min(len(d.fields), 1), longer[omitted+1:]
@@ -81,7 +81,7 @@ func (d *differences) scalars(field string, a, b any) {
 }
 
 // effect compares two effects. Those of different kinds have nothing else in common.
-func (d *differences) effect(at string, a, b *broker.Effect) {
+func (d *differences) effect(at string, a, b *model.Effect) {
 	if a.Kind != b.Kind {
 		d.add(at + ".kind")
 		return

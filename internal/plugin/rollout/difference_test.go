@@ -6,24 +6,25 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestADifferenceIsNamed(t *testing.T) {
-	send := func(change func(*broker.Effect)) *broker.Settlement {
-		e := broker.Effect{Kind: broker.EffectSendTo, Queue: "billing", Message: broker.Outgoing{
+	send := func(change func(*model.Effect)) *model.Settlement {
+		e := model.Effect{Kind: model.EffectSendTo, Queue: "billing", Message: broker.Outgoing{
 			MessageID: "1", Properties: map[string]string{"a": "1"}, Body: []byte(`{"total": 12, "lines": [{"sku": "x"}]}`), TTL: time.Second,
 		}}
 		if change != nil {
 			change(&e)
 		}
-		return &broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectPutState, Key: "n", Value: []byte("1")}, e}}
+		return &model.Settlement{Effects: []model.Effect{{Kind: model.EffectPutState, Key: "n", Value: []byte("1")}, e}}
 	}
-	body := func(text string) func(*broker.Effect) {
-		return func(e *broker.Effect) { e.Message.Body = []byte(text) }
+	body := func(text string) func(*model.Effect) {
+		return func(e *model.Effect) { e.Message.Body = []byte(text) }
 	}
 	for _, tc := range []struct {
 		what   string
-		change func(*broker.Effect)
+		change func(*model.Effect)
 		want   string
 	}{
 		{"nothing", nil, "[]"},
@@ -33,26 +34,26 @@ func TestADifferenceIsNamed(t *testing.T) {
 		{"a member in a list", body(`{"total": 12, "lines": [{"sku": "y"}]}`), "[effects[1].body.lines[].sku]"},
 		{"a longer list", body(`{"total": 12, "lines": []}`), "[effects[1].body.lines]"},
 		{"a body that is no JSON", body("12"), "[effects[1].body]"},
-		{"a queue", func(e *broker.Effect) { e.Queue = "other" }, "[effects[1].queue]"},
-		{"a property", func(e *broker.Effect) { e.Message.Properties = map[string]string{"a": "2"} }, "[effects[1].properties.a]"},
-		{"the subject", func(e *broker.Effect) { e.Message.Subject = "s" }, "[effects[1].subject]"},
-		{"the message id and the lifetime", func(e *broker.Effect) { e.Message.MessageID, e.Message.TTL = "2", 0 }, "[effects[1].message_id effects[1].ttl]"},
-		{"an instant", func(e *broker.Effect) { e.Message.At = time.Unix(1, 0) }, "[effects[1].at]"},
-		{"the kind", func(e *broker.Effect) { e.Kind = broker.EffectEnd }, "[effects[1].kind]"},
+		{"a queue", func(e *model.Effect) { e.Queue = "other" }, "[effects[1].queue]"},
+		{"a property", func(e *model.Effect) { e.Message.Properties = map[string]string{"a": "2"} }, "[effects[1].properties.a]"},
+		{"the subject", func(e *model.Effect) { e.Message.Subject = "s" }, "[effects[1].subject]"},
+		{"the message id and the lifetime", func(e *model.Effect) { e.Message.MessageID, e.Message.TTL = "2", 0 }, "[effects[1].message_id effects[1].ttl]"},
+		{"an instant", func(e *model.Effect) { e.Message.At = time.Unix(1, 0) }, "[effects[1].at]"},
+		{"the kind", func(e *model.Effect) { e.Kind = model.EffectEnd }, "[effects[1].kind]"},
 	} {
 		if got := fmt.Sprint(Differences(send(nil), send(tc.change))); got != tc.want {
 			t.Errorf("with %s changed the difference is %s, want %s", tc.what, got, tc.want)
 		}
 	}
-	none := &broker.Settlement{}
-	failure := func(reason, text string) *broker.Settlement {
-		return &broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: text}
+	none := &model.Settlement{}
+	failure := func(reason, text string) *model.Settlement {
+		return &model.Settlement{Verdict: model.VerdictRollback, FailReason: reason, FailText: text}
 	}
-	dead := func(reason string) *broker.Settlement {
-		return &broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: reason}
+	dead := func(reason string) *model.Settlement {
+		return &model.Settlement{Verdict: model.VerdictDeadLetter, Reason: reason}
 	}
 	for _, tc := range []struct {
-		a, b *broker.Settlement
+		a, b *model.Settlement
 		want string
 	}{
 		{send(nil), none, "[effects]"},

@@ -3,28 +3,28 @@ package rollout
 import (
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
-func isJob(u *broker.Unit) bool { return u.Messages[0].IsJob() }
+func isJob(u *model.Unit) bool { return u.Messages[0].IsJob() }
 
 // JobTrial returns the counter of jobs, which the host calls.
 func (c *Canary) JobTrial() *host.JobTrial { return &c.jobs }
 
 // Trial is Counts with the canary's waiting workflows and recent replies, and the requests of both versions.
-func (c *Canary) Trial() broker.Trial {
+func (c *Canary) Trial() model.Trial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	jobs := &c.jobCounts
 	waiting := jobs.Waiting + c.replies.count(time.Now())
-	return broker.Trial{
+	return model.Trial{
 		Canary: c.canary.get().Plus(jobs.Canary), Current: c.current.get().Plus(jobs.Current), Waiting: waiting,
 		CanaryRequests: c.canaryRequests.get(), CurrentRequests: c.currentRequests.get(), StoppedService: jobs.StoppedService,
 	}
 }
 
-func (c *Canary) countJob(digest string, change broker.Tally, waiting int64) {
+func (c *Canary) countJob(digest string, change model.Tally, waiting int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	jobs := &c.jobCounts

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
 )
@@ -67,8 +67,8 @@ func TestAHealthyCanaryOfWorkflowsIsKeptAndABadOneAborted(t *testing.T) {
 }
 
 func TestVerdicts(t *testing.T) {
-	failed := func(failed, units int64) broker.Tally { return broker.Tally{Units: units, Failed: failed} }
-	for want, counts := range map[Verdict]broker.Trial{
+	failed := func(failed, units int64) model.Tally { return model.Tally{Units: units, Failed: failed} }
+	for want, counts := range map[Verdict]model.Trial{
 		Abort:       {Canary: failed(22, 22), Current: failed(0, 22)},
 		Reject:      {Canary: failed(5, 5)},
 		Failing:     {Canary: failed(20, 140), Current: failed(14, 140)},

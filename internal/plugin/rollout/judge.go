@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // A canary is aborted when all of these conditions hold.
@@ -37,11 +37,11 @@ const (
 
 // Judge is the rule for both the promotion and the abort of a canary. successes is how many a promotion needs. It may be called repeatedly: the
 // threshold of Abort allows for multiple testing. The caller clears counts.StoppedService once that service is repaired.
-func Judge(counts *broker.Trial, successes int64) Verdict {
+func Judge(counts *model.Trial, successes int64) Verdict {
 	canary, current := counts.Canary, counts.Current
 	baseline, minUnits := current, MinUnits*failureSize(canary.Plus(current))
 	if current.Units < minUnits { // a failure among a handful excuses nothing
-		baseline = broker.Tally{Units: minUnits}
+		baseline = model.Tally{Units: minUnits}
 	}
 	switch succeeded := canary.Succeeded(); {
 	case canary.Units >= minUnits && failsMore(canary, current, surprise), failsMore(counts.CanaryRequests, counts.CurrentRequests, surprise):
@@ -59,7 +59,7 @@ func Judge(counts *broker.Trial, successes int64) Verdict {
 }
 
 // Objection says what speaks against a canary besides its failures, or is "".
-func Objection(counts *broker.Trial) string {
+func Objection(counts *model.Trial) string {
 	switch canary, current := counts.CanaryRequests, counts.CurrentRequests; {
 	case failsMore(canary, current, doubt):
 		return fmt.Sprintf("it left %d of %d requests unanswered, versus %d of %d on the stable version (their callers wait until parley dialog end --error tells them; for a workflow, end its own side)",
@@ -71,12 +71,12 @@ func Objection(counts *broker.Trial) string {
 }
 
 // Worse reports whether the verdict of Judge is Abort.
-func Worse(canary, current broker.Tally) bool {
-	return Judge(&broker.Trial{Canary: canary, Current: current}, 0) == Abort
+func Worse(canary, current model.Tally) bool {
+	return Judge(&model.Trial{Canary: canary, Current: current}, 0) == Abort
 }
 
 // failsMore reports whether the canary is beyond the margin, with a log-likelihood ratio above threshold.
-func failsMore(canary, current broker.Tally, threshold float64) bool {
+func failsMore(canary, current model.Tally, threshold float64) bool {
 	size := failureSize(canary.Plus(current))
 	if canary.Failed < MinFailed*size || canary.FailureShare() <= current.FailureShare()+Margin {
 		return false
@@ -85,18 +85,18 @@ func failsMore(canary, current broker.Tally, threshold float64) bool {
 }
 
 // certainShare counts one failure for a unit that failed as a whole. Otherwise a current version that fails each batch for one bad row would excuse any canary.
-func certainShare(t broker.Tally) float64 {
-	return broker.Tally{Units: t.Units, Failed: t.Failed - t.FailedAlong}.FailureShare()
+func certainShare(t model.Tally) float64 {
+	return model.Tally{Units: t.Units, Failed: t.Failed - t.FailedAlong}.FailureShare()
 }
 
 // failureSize is how many messages fail together, on average over the failed ones. Evidence is divided by it (the design effect of a
 // cluster sample), or else one bad row that traps a batch of 1,000 would abort a healthy canary.
-func failureSize(t broker.Tally) int64 {
+func failureSize(t model.Tally) int64 {
 	return 1 + int64(math.Ceil(float64(t.FailedPairs)/float64(max(t.Failed, 1))))
 }
 
 // likelihood returns the log-likelihood of the counts at their own observed failure rate.
-func likelihood(t broker.Tally) float64 {
+func likelihood(t model.Tally) float64 {
 	return logOf(t.Failed, t.Units) + logOf(t.Units-t.Failed, t.Units)
 }
 

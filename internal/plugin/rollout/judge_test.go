@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // TestABrokenCanaryIsGivenUpSoon: one that fails half of its messages is given up within 200 of all messages with a share of half, and within 1,000 with
@@ -17,7 +17,7 @@ func TestABrokenCanaryIsGivenUpSoon(t *testing.T) {
 	}{{0.5, 0, 200}, {0.1, 0, 1000}, {0.5, 0.05, 200}, {0.1, 0.05, 1000}} {
 		for seed := range uint64(200) {
 			random, share := rand.New(rand.NewPCG(seed, 1)), Share{Of: tc.of}
-			var canary, current broker.Tally
+			var canary, current model.Tally
 			number := int64(0)
 			for ; !Worse(canary, current); number++ {
 				if share.holdsPlain(number) {
@@ -42,7 +42,7 @@ func TestAHealthyCanaryIsKept(t *testing.T) {
 			for seed := range uint64(500) {
 				runs++
 				random, share := rand.New(rand.NewPCG(seed, 2)), Share{Of: of}
-				var canary, current broker.Tally
+				var canary, current model.Tally
 				for number := range int64(5000) {
 					failed := random.Float64() < fails
 					if !share.holdsPlain(number) {
@@ -65,16 +65,16 @@ func TestAHealthyCanaryIsKept(t *testing.T) {
 
 func TestWorseNeedsASampleAndAMargin(t *testing.T) {
 	for _, tc := range []struct {
-		canary, current broker.Tally
+		canary, current model.Tally
 		want            bool
 	}{
-		{broker.Tally{Units: 19, Failed: 19}, broker.Tally{Units: 1000}, false},
-		{broker.Tally{Units: 20, Failed: 20}, broker.Tally{Units: 1000}, true},
-		{broker.Tally{Units: 50, Failed: 4}, broker.Tally{Units: 1_000_000}, false},
-		{broker.Tally{Units: 1_000_000, Failed: 20_000}, broker.Tally{Units: 1_000_000}, false},
-		{broker.Tally{Units: 1_000_000, Failed: 21_000}, broker.Tally{Units: 1_000_000}, true},
-		{broker.Tally{Units: 100, Failed: 50}, broker.Tally{Units: 100, Failed: 100}, false},
-		{broker.Tally{Units: 100, Failed: 100}, broker.Tally{}, false},
+		{model.Tally{Units: 19, Failed: 19}, model.Tally{Units: 1000}, false},
+		{model.Tally{Units: 20, Failed: 20}, model.Tally{Units: 1000}, true},
+		{model.Tally{Units: 50, Failed: 4}, model.Tally{Units: 1_000_000}, false},
+		{model.Tally{Units: 1_000_000, Failed: 20_000}, model.Tally{Units: 1_000_000}, false},
+		{model.Tally{Units: 1_000_000, Failed: 21_000}, model.Tally{Units: 1_000_000}, true},
+		{model.Tally{Units: 100, Failed: 50}, model.Tally{Units: 100, Failed: 100}, false},
+		{model.Tally{Units: 100, Failed: 100}, model.Tally{}, false},
 	} {
 		if got := Worse(tc.canary, tc.current); got != tc.want {
 			t.Errorf("a canary with %+v beside %+v is worse: %v, want %v", tc.canary, tc.current, got, tc.want)
@@ -82,7 +82,7 @@ func TestWorseNeedsASampleAndAMargin(t *testing.T) {
 	}
 }
 
-func count(t *broker.Tally, failed bool) {
+func count(t *model.Tally, failed bool) {
 	t.Units++
 	if failed {
 		t.Failed++

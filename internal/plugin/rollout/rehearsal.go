@@ -8,16 +8,16 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // rehearsal records one attempt with all of its handler's outside inputs, so that another version can repeat it.
 type rehearsal struct {
 	inv     host.Invocation // of the real attempt
-	unit    broker.Unit     // as it was delivered
+	unit    model.Unit      // as it was delivered
 	effects host.EffectChecker
-	did     broker.Settlement
+	did     model.Settlement
 	seed    [32]byte // of the random bytes
 	times   []time.Time
 	handles []string // that NewHandle made
@@ -27,7 +27,7 @@ type rehearsal struct {
 
 // checked is an effect with the answer that its handler got.
 type checked struct {
-	effect broker.Effect
+	effect model.Effect
 	err    error
 }
 
@@ -58,7 +58,7 @@ func (r *rehearsal) clock() time.Time {
 }
 
 // keep records the attempt's settlement. It copies the effects, since the host goes on to modify them.
-func (r *rehearsal) keep(s *broker.Settlement) {
+func (r *rehearsal) keep(s *model.Settlement) {
 	r.did = *s
 	r.did.Effects = slices.Clone(s.Effects)
 	for i := range r.did.Effects {
@@ -94,7 +94,7 @@ func (rec recorder) NewHandle(queue string) (string, error) {
 }
 
 // CheckEffect implements host.EffectChecker.
-func (rec recorder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
+func (rec recorder) CheckEffect(ctx context.Context, unit *model.Unit, eff *model.Effect) error {
 	err := rec.r.effects.CheckEffect(ctx, unit, eff)
 	if err != nil {
 		rec.r.checks = append(rec.r.checks, checked{*eff, err})
@@ -120,7 +120,7 @@ func (p *player) NewHandle(queue string) (string, error) {
 }
 
 // CheckEffect implements host.EffectChecker.
-func (p *player) CheckEffect(_ context.Context, _ *broker.Unit, eff *broker.Effect) error {
+func (p *player) CheckEffect(_ context.Context, _ *model.Unit, eff *model.Effect) error {
 	for i := range p.r.checks {
 		var d differences
 		if d.effect("", &p.r.checks[i].effect, eff); len(d.fields) == 0 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // replyGrace is how long a reply of the canary is only a provisional success. Without it, a burst of wrong replies would be promoted
@@ -40,12 +41,12 @@ func (r *recentReplies) count(now time.Time) (sum int64) {
 }
 
 // noteReply is for a commit of the canary. A side that ends its conversation hears no more, so its success is final.
-func (c *Canary) noteReply(u *broker.Unit, effects []broker.Effect) {
+func (c *Canary) noteReply(u *model.Unit, effects []model.Effect) {
 	m := &u.Messages[len(u.Messages)-1]
-	has := func(kind broker.EffectKind) bool {
-		return slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == kind && e.Conversation == m.Conversation })
+	has := func(kind model.EffectKind) bool {
+		return slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Kind == kind && e.Conversation == m.Conversation })
 	}
-	if m.Conversation != "" && has(broker.EffectSend) && !has(broker.EffectEnd) {
+	if m.Conversation != "" && has(model.EffectSend) && !has(model.EffectEnd) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.replies.add(time.Now())
@@ -56,18 +57,18 @@ func (c *Canary) noteReply(u *broker.Unit, effects []broker.Effect) {
 // conversation would otherwise decide the trial.
 const earlyRequests = 3
 
-func isEarlyRequest(u *broker.Unit) bool {
+func isEarlyRequest(u *model.Unit) bool {
 	m := &u.Messages[0]
 	return m.Conversation != "" && m.Kind == broker.KindApp && m.MessageSeq < earlyRequests
 }
 
-func hasReply(u *broker.Unit, effects []broker.Effect) bool {
-	return slices.ContainsFunc(effects, func(e broker.Effect) bool {
-		return e.Kind == broker.EffectSend && e.Conversation == u.Messages[0].Conversation
+func hasReply(u *model.Unit, effects []model.Effect) bool {
+	return slices.ContainsFunc(effects, func(e model.Effect) bool {
+		return e.Kind == model.EffectSend && e.Conversation == u.Messages[0].Conversation
 	})
 }
 
 // mayLeadToAnswer asks less of the canary than hasReply does of the stable version, because a new version may answer later.
-func mayLeadToAnswer(e broker.Effect) bool {
-	return e.Kind == broker.EffectSend || e.Kind == broker.EffectEnd || e.Kind == broker.EffectTimer || e.Kind == broker.EffectDefer
+func mayLeadToAnswer(e model.Effect) bool {
+	return e.Kind == model.EffectSend || e.Kind == model.EffectEnd || e.Kind == model.EffectTimer || e.Kind == model.EffectDefer
 }

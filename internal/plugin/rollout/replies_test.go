@@ -7,12 +7,13 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestAReplyIsProvisionalWhileItsCallerMayStillFail(t *testing.T) {
-	reply, end := broker.Effect{Kind: broker.EffectSend, Conversation: "c"}, broker.Effect{Kind: broker.EffectEnd, Conversation: "c"}
-	for want, effects := range map[Verdict][]broker.Effect{Provisional: {reply}, Promote: {reply, end}} {
-		replies := func(*host.Invocation) broker.Settlement { return broker.Settlement{Effects: effects} }
+	reply, end := model.Effect{Kind: model.EffectSend, Conversation: "c"}, model.Effect{Kind: model.EffectEnd, Conversation: "c"}
+	for want, effects := range map[Verdict][]model.Effect{Provisional: {reply}, Promote: {reply, end}} {
+		replies := func(*host.Invocation) model.Settlement { return model.Settlement{Effects: effects} }
 		c := NewCanary(&fake{digest: "old"}, &fake{digest: "new", handle: replies}, 1)
 		inv := first(c, "g")
 		inv.Unit.Messages[0].Conversation = "c"
@@ -27,24 +28,24 @@ func TestAReplyIsProvisionalWhileItsCallerMayStillFail(t *testing.T) {
 }
 
 func TestACanaryMustAnswerLikeTheStableVersion(t *testing.T) {
-	every := func(n int, kind broker.EffectKind, conversation string) func(*host.Invocation) broker.Settlement {
+	every := func(n int, kind model.EffectKind, conversation string) func(*host.Invocation) model.Settlement {
 		calls := 0
-		return func(*host.Invocation) (s broker.Settlement) {
+		return func(*host.Invocation) (s model.Settlement) {
 			if calls++; calls%n == 0 {
-				s.Effects = []broker.Effect{{Kind: kind, Conversation: conversation}}
+				s.Effects = []model.Effect{{Kind: kind, Conversation: conversation}}
 			}
 			return s
 		}
 	}
-	replies, forwards := every(1, broker.EffectSend, "c"), every(1, broker.EffectSend, "other")
+	replies, forwards := every(1, model.EffectSend, "c"), every(1, model.EffectSend, "other")
 	for name, tc := range map[string]struct {
-		stable, canary func(*host.Invocation) broker.Settlement
+		stable, canary func(*host.Invocation) model.Settlement
 		messageSeq     int64
 		want           Verdict
 	}{
 		"never replies":         {replies, commits, 0, Abort},
-		"replies to half":       {replies, every(2, broker.EffectSend, "c"), 0, Abort},
-		"both reply to half":    {every(2, broker.EffectSend, "c"), every(2, broker.EffectSend, "c"), 0, Promote},
+		"replies to half":       {replies, every(2, model.EffectSend, "c"), 0, Abort},
+		"both reply to half":    {every(2, model.EffectSend, "c"), every(2, model.EffectSend, "c"), 0, Promote},
 		"both are one-way":      {commits, commits, 0, Promote},
 		"no longer forwards":    {forwards, commits, 0, Promote},
 		"asks another service":  {replies, forwards, 0, Promote},

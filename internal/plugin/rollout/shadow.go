@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // waitingRehearsals is how many attempts may queue for a shadow. Further ones are skipped.
@@ -22,14 +22,14 @@ type Shadow struct {
 	waiting chan *rehearsal
 
 	mu     sync.Mutex
-	counts broker.Trial // protected by mu
+	counts model.Trial // protected by mu
 }
 
 // NewShadow returns a Shadow in which shadow repeats current's attempts while Rehearse runs. The caller must close both runners.
 func NewShadow(current, shadow host.Runner) *Shadow {
 	return &Shadow{
 		versions: versions{current, shadow}, waiting: make(chan *rehearsal, waitingRehearsals),
-		counts: broker.Trial{Differences: map[string]broker.FieldDifference{}},
+		counts: model.Trial{Differences: map[string]model.FieldDifference{}},
 	}
 }
 
@@ -44,7 +44,7 @@ func (s *Shadow) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	}
 	r := record(inv)
 	res := s.versions[0].Run(ctx, &r.inv)
-	if res.Settlement.Verdict == broker.VerdictRelease || inv.Workflow.IsWorkflow() {
+	if res.Settlement.Verdict == model.VerdictRelease || inv.Workflow.IsWorkflow() {
 		return res
 	}
 	r.inv.Workflow = nil
@@ -61,7 +61,7 @@ func (s *Shadow) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	return res
 }
 
-func (s *Shadow) leaveOut(u *broker.Unit) {
+func (s *Shadow) leaveOut(u *model.Unit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.LeftOut += int64(len(u.Messages))
@@ -86,12 +86,12 @@ func (s *Shadow) Rehearse(ctx context.Context) {
 // compare counts the messages of one repeated attempt. A shadow that fails to start counts as a different outcome; one that the broker did not answer
 // is not compared.
 func (s *Shadow) compare(r *rehearsal, res *host.Result) {
-	if res.Settlement.Verdict == broker.VerdictRelease && !errors.Is(res.Fault, host.ErrNotStarted) {
+	if res.Settlement.Verdict == model.VerdictRelease && !errors.Is(res.Fault, host.ErrNotStarted) {
 		s.leaveOut(&r.unit)
 		return
 	}
 	fields, different, example := r.calls.differences(), len(r.unit.Messages), 0
-	if len(fields) == 0 && r.did.Verdict == broker.VerdictCommit && res.Settlement.Verdict == broker.VerdictCommit {
+	if len(fields) == 0 && r.did.Verdict == model.VerdictCommit && res.Settlement.Verdict == model.VerdictCommit {
 		different, example = differingMessages(different, &r.did, &res.Settlement)
 	}
 	if r.calls.stopped == "" { // else the shadow had no chance to reach an outcome
@@ -105,11 +105,11 @@ func (s *Shadow) compare(r *rehearsal, res *host.Result) {
 		s.counts.Different += int64(different)
 	}
 	for _, name := range fields {
-		if _, known := s.counts.Differences[name]; !known && len(s.counts.Differences) >= broker.MaxDifferences {
-			name = broker.OtherDifferences
+		if _, known := s.counts.Differences[name]; !known && len(s.counts.Differences) >= model.MaxDifferences {
+			name = model.OtherDifferences
 		}
 		d := s.counts.Differences[name]
-		s.counts.Differences[name] = broker.FieldDifference{Count: d.Count + int64(different), Queue: r.inv.Queue, SequenceNumber: r.unit.Messages[example].SequenceNumber}
+		s.counts.Differences[name] = model.FieldDifference{Count: d.Count + int64(different), Queue: r.inv.Queue, SequenceNumber: r.unit.Messages[example].SequenceNumber}
 	}
 }
 
@@ -140,11 +140,11 @@ func (s *Shadow) shown(fields []string) []string {
 }
 
 // Take returns what was counted since it was called last.
-func (s *Shadow) Take() broker.Trial {
+func (s *Shadow) Take() model.Trial {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	counts := s.counts
-	s.counts = broker.Trial{Differences: map[string]broker.FieldDifference{}}
+	s.counts = model.Trial{Differences: map[string]model.FieldDifference{}}
 	return counts
 }
 

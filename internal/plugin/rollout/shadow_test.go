@@ -11,19 +11,20 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // fake is a Runner that does what handle says.
 type fake struct {
 	digest string
-	handle func(*host.Invocation) broker.Settlement
+	handle func(*host.Invocation) model.Settlement
 	fault  error
 	spares int
 }
 
 func (f *fake) Run(_ context.Context, inv *host.Invocation) host.Result {
 	if f.fault != nil {
-		return host.Result{Fault: f.fault, Settlement: broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}}
+		return host.Result{Fault: f.fault, Settlement: model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}}
 	}
 	s := f.handle(inv)
 	s.Unit = inv.Unit
@@ -36,15 +37,15 @@ func (f *fake) Spares() (made, taken int64) { return int64(f.spares), 0 }
 func (f *fake) CloseIdle(int)               { f.spares = 0 }
 
 // senses is a handler that puts all that it learns from outside into an effect, and total beside it.
-func senses(total int) func(*host.Invocation) broker.Settlement {
-	return func(inv *host.Invocation) broker.Settlement {
+func senses(total int) func(*host.Invocation) model.Settlement {
+	return func(inv *host.Invocation) model.Settlement {
 		random := make([]byte, 8)
 		_, _ = inv.Random.Read(random)
 		handle, _ := inv.Effects.NewHandle(inv.Queue)
-		refused := inv.Effects.CheckEffect(context.Background(), inv.Unit, &broker.Effect{Kind: broker.EffectEnd, Conversation: "gone"})
+		refused := inv.Effects.CheckEffect(context.Background(), inv.Unit, &model.Effect{Kind: model.EffectEnd, Conversation: "gone"})
 		body := fmt.Sprintf(`{"random": "%x", "handle": %q, "refused": %q, "first": %d, "second": %d, "state": %q, "total": %d}`,
 			random, handle, refused, inv.Clock().UnixNano(), inv.Clock().UnixNano(), inv.Unit.State["n"], total)
-		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: []byte(body)}}}}
+		return model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: []byte(body)}}}}
 	}
 }
 
@@ -56,7 +57,7 @@ func (c *changing) NewHandle(string) (string, error) {
 	return fmt.Sprint("handle ", c.n), nil
 }
 
-func (c *changing) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error {
+func (c *changing) CheckEffect(context.Context, *model.Unit, *model.Effect) error {
 	c.n++
 	return fmt.Errorf("refusal %d", c.n)
 }
@@ -94,7 +95,7 @@ func TestAShadowIsComparedUnderTheSameConditions(t *testing.T) {
 func TestAShadowHoldsUpNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		free := make(chan struct{})
-		s := NewShadow(&fake{handle: senses(1)}, &fake{handle: func(inv *host.Invocation) broker.Settlement {
+		s := NewShadow(&fake{handle: senses(1)}, &fake{handle: func(inv *host.Invocation) model.Settlement {
 			<-free
 			return senses(1)(inv)
 		}})
@@ -128,12 +129,12 @@ func TestManyDifferencesStayFew(t *testing.T) {
 	s := NewShadow(&fake{}, &fake{})
 	for i := range 150 {
 		r := record(live())
-		r.did = broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectPutState, Value: []byte("{}")}}}
+		r.did = model.Settlement{Effects: []model.Effect{{Kind: model.EffectPutState, Value: []byte("{}")}}}
 		body := fmt.Appendf(nil, `{"m%d": 1}`, i)
-		s.compare(r, &host.Result{Settlement: broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectPutState, Value: body}}}})
+		s.compare(r, &host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectPutState, Value: body}}}})
 	}
 	got := s.Take()
-	if n := got.Differences[broker.OtherDifferences].Count; len(got.Differences) != broker.MaxDifferences+1 || n != 50 || got.Different != 150 {
+	if n := got.Differences[model.OtherDifferences].Count; len(got.Differences) != model.MaxDifferences+1 || n != 50 || got.Different != 150 {
 		t.Errorf("%d fields, and %d others", len(got.Differences), n)
 	}
 }
@@ -144,8 +145,8 @@ type secretive struct{ fake }
 func (*secretive) Hide(text string) string { return strings.ReplaceAll(text, "hunter2-rabbit", "***") }
 
 func TestNamesOfFieldsAreShortAndHoldNoSecret(t *testing.T) {
-	send := func(m broker.Outgoing) broker.Settlement {
-		return broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Message: m}}}
+	send := func(m broker.Outgoing) model.Settlement {
+		return model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Message: m}}}
 	}
 	s, r := NewShadow(&fake{}, &secretive{}), record(live())
 	r.did = send(broker.Outgoing{Body: []byte("{}")})

@@ -7,10 +7,11 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
-func plain(number int64) *broker.Unit {
-	return &broker.Unit{Messages: []broker.Message{{SequenceNumber: number}}}
+func plain(number int64) *model.Unit {
+	return &model.Unit{Messages: []broker.Message{{SequenceNumber: number}}}
 }
 
 func TestPlainMessagesAreSharedEvenly(t *testing.T) {

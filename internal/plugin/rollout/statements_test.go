@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // countingDatabase answers each statement with how many it has run.
@@ -23,14 +24,14 @@ func (d *countingDatabase) Query(context.Context, *host.SQLStatement) (*host.SQL
 
 // querier runs the statements "TEXT PARAMETER" and sends on their counts.
 func querier(statements ...string) *fake {
-	return &fake{handle: func(inv *host.Invocation) (s broker.Settlement) {
+	return &fake{handle: func(inv *host.Invocation) (s model.Settlement) {
 		for _, statement := range statements {
 			text, param, _ := strings.Cut(statement, " ")
 			result, err := inv.SQL.Query(context.Background(), &host.SQLStatement{Text: text, Params: []host.SQLValue{{Data: []byte(param)}}})
 			if err != nil {
 				return breaks(inv)
 			}
-			s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectSendTo, Message: broker.Outgoing{Body: fmt.Append(nil, result.Count)}})
+			s.Effects = append(s.Effects, model.Effect{Kind: model.EffectSendTo, Message: broker.Outgoing{Body: fmt.Append(nil, result.Count)}})
 		}
 		return s
 	}}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Size limits of a signed payload, and of a signature file.
@@ -90,14 +91,14 @@ func Check(m Module, signatures []broker.ModuleSignature, keys []Key) (Key, erro
 		}
 	}
 	if len(signatures) == 0 {
-		return Key{}, broker.ErrUntrusted.With("module %s is not signed", broker.ShortDigest(m.SHA256))
+		return Key{}, broker.ErrUntrusted.With("module %s is not signed", model.ShortDigest(m.SHA256))
 	}
 	var names []string
 	for _, k := range keys {
 		names = append(names, k.name)
 	}
 	return Key{}, broker.ErrUntrusted.With("module %s has no valid signature from a trusted key (%s): it was signed with another key, or has changed since",
-		broker.ShortDigest(m.SHA256), strings.Join(slices.Compact(names), ", "))
+		model.ShortDigest(m.SHA256), strings.Join(slices.Compact(names), ", "))
 }
 
 // Format encodes signatures for the file beside a module, one per line: a signature of the module itself in base64, as cosign sign-blob does,

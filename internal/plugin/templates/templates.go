@@ -12,6 +12,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/placement"
 )
 
@@ -52,7 +53,7 @@ func (t *Template) Equal(other *Template) bool {
 
 // Plugin returns a config file with one plugin of the template, and its secrets. The plugin's own values override the template's. After an error,
 // the secrets are incomplete.
-func (t *Template) Plugin(name string, own *broker.OwnValues) (f *config.File, secrets map[string]string, err error) {
+func (t *Template) Plugin(name string, own *model.OwnValues) (f *config.File, secrets map[string]string, err error) {
 	f, secrets = t.File.ForPlan(t.Index, name, own.Plan), merged(t.Secrets, nil)
 	if _, hasPlan := t.Entry().OnPlan(own.Plan); !hasPlan {
 		return f, secrets, fmt.Errorf("its plan %s is not in this config file; add it to the template's plans", own.Plan)
@@ -91,16 +92,16 @@ func (s Set) For(plugin string) *Template {
 // Host is what loading on demand needs of a server.
 type Host struct {
 	Plugins func(context.Context) ([]string, error) // the names of all templates' plugins in the namespace, sorted
-	Waker   broker.Waker
+	Waker   model.Waker
 	Sweeper host.Sweeper
 	Budget  *guest.Budget
 	// Placement says which plugins this host should load.
 	Placement *placement.Placement
 	// HeldVersions returns the versions that are held for one plugin's workflows.
-	HeldVersions func(ctx context.Context, plugin string) ([]broker.HeldVersion, error)
+	HeldVersions func(ctx context.Context, plugin string) ([]model.HeldVersion, error)
 	// Open returns the resources of one plugin.
 	Open func(entry *config.Plugin, secrets map[string]string) Resources
-	// Changed is called as broker.Deployments.WatchDeployments calls its argument.
+	// Changed is called as model.Deployments.WatchDeployments calls its argument.
 	Changed func(plugin string)
 	// FlushLogs returns when the logs and statistics of a plugin's ended attempts are stored.
 	FlushLogs func(ctx context.Context, plugin string)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -16,19 +17,19 @@ const Remedy = "discard no key, and give the template the one that they were set
 const maxNamedPlugins = 20
 
 // Unreadable counts the stored secrets of a template's plugins that are sealed to none of the keys, and names those plugins. It returns "" if there are none.
-func Unreadable(template string, publicKeys [][]byte, all []broker.Deployment) string {
+func Unreadable(template string, publicKeys [][]byte, all []model.Deployment) string {
 	return countSecrets(template, all, func(_, _ string, sealed []byte) bool { return !IsSealedTo(publicKeys, sealed) })
 }
 
 // Unreadable is the function Unreadable for the holder of the keys. It opens each secret, and so finds a damaged one too.
-func (k Keyring) Unreadable(template string, all []broker.Deployment) string {
+func (k Keyring) Unreadable(template string, all []model.Deployment) string {
 	return countSecrets(template, all, func(plugin, secret string, sealed []byte) bool {
 		_, err := k.Open(plugin, secret, sealed)
 		return err != nil
 	})
 }
 
-func countSecrets(template string, all []broker.Deployment, counts func(plugin, secret string, sealed []byte) bool) string {
+func countSecrets(template string, all []model.Deployment, counts func(plugin, secret string, sealed []byte) bool) string {
 	var plugins []string
 	count, pattern := 0, broker.PluginTemplate{Name: template}
 	for i := range all {

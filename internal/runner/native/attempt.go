@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -24,7 +24,7 @@ type attempt struct {
 	mu          sync.Mutex       // guards the fields below
 	inv         *host.Invocation // nil after finish
 	traceparent string
-	effects     []broker.Effect
+	effects     []model.Effect
 	effectBytes int
 	written     map[string]int // state key -> index of its last effect
 	step        *stepLimit     // of a workflow's step with a timeout
@@ -53,7 +53,7 @@ func (a *attempt) finish() {
 const slowReply = 100 * time.Millisecond
 
 // stage keeps e for the commit, unless the broker can already tell that it would reject it.
-func (a *attempt) stage(e *broker.Effect) error {
+func (a *attempt) stage(e *model.Effect) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
@@ -87,20 +87,20 @@ func (a *attempt) stage(e *broker.Effect) error {
 }
 
 // check asks the broker about e. The caller holds mu.
-func (a *attempt) check(e *broker.Effect) error {
+func (a *attempt) check(e *model.Effect) error {
 	if a.inv.Effects == nil {
 		return nil
 	}
 	asked := time.Now()
 	var err error
-	if e.Kind == broker.EffectBegin {
+	if e.Kind == model.EffectBegin {
 		e.Conversation, err = a.inv.Effects.NewHandle(a.inv.Queue)
 	}
 	if err == nil {
 		err = a.inv.Effects.CheckEffect(a.ctx, a.inv.Unit, e)
 	}
 	switch {
-	case !broker.Unanswered(err):
+	case !model.Unanswered(err):
 		return err
 	case a.ctx.Err() != nil && time.Since(asked) < slowReply:
 		a.failure = a.ctx.Err()

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Dialog describes a conversation to begin.
@@ -11,12 +12,12 @@ type Dialog struct {
 	From, To string        // services; From must be on the handler's own queue
 	Contract string        // "": DEFAULT
 	Group    string        // conversation group to join; "": a new one
-	Lifetime time.Duration // 0 or broker.Forever: none
+	Lifetime time.Duration // 0 or model.Forever: none
 }
 
 // Begin stages a new dialog. The handler can send on it at once.
 func (m *Message) Begin(d Dialog) (Conversation, error) {
-	e := broker.Effect{Kind: broker.EffectBegin, From: d.From, To: d.To, Contract: d.Contract, Group: d.Group, Lifetime: d.Lifetime}
+	e := model.Effect{Kind: model.EffectBegin, From: d.From, To: d.To, Contract: d.Contract, Group: d.Group, Lifetime: d.Lifetime}
 	if err := m.attempt.stage(&e); err != nil {
 		return Conversation{}, err
 	}
@@ -38,7 +39,7 @@ func (m *Message) ConversationOf(handle string) Conversation { return Conversati
 // Handle identifies the conversation. It is "" for a plain message.
 func (c Conversation) Handle() string { return c.handle }
 
-func (c Conversation) stage(e *broker.Effect) error {
+func (c Conversation) stage(e *model.Effect) error {
 	if c.handle == "" {
 		return broker.ErrUnknownConversation.With("the message is not part of a dialog: use Message.Send to reach a queue")
 	}
@@ -49,18 +50,18 @@ func (c Conversation) stage(e *broker.Effect) error {
 // Send stages a message on the conversation. Only the type, properties and body of out are used.
 func (c Conversation) Send(out Outgoing) error {
 	out = Outgoing{Type: out.Type, Body: out.Body, Properties: out.Properties, PropertyTypes: out.PropertyTypes, StandardProperties: out.StandardProperties}
-	return c.stage(&broker.Effect{Kind: broker.EffectSend, Message: clone(out)})
+	return c.stage(&model.Effect{Kind: model.EffectSend, Message: clone(out)})
 }
 
 // End ends this side of the conversation.
-func (c Conversation) End() error { return c.stage(&broker.Effect{Kind: broker.EffectEnd}) }
+func (c Conversation) End() error { return c.stage(&model.Effect{Kind: model.EffectEnd}) }
 
 // EndWithError ends the conversation and sends the far side an Error message. code must be positive, and text must have 1 to 3,000 characters.
 func (c Conversation) EndWithError(code int, text string) error {
 	if err := checkErrorCode(code); err != nil {
 		return err
 	}
-	return c.stage(&broker.Effect{Kind: broker.EffectEnd, Code: code, Text: text})
+	return c.stage(&model.Effect{Kind: model.EffectEnd, Code: code, Text: text})
 }
 
 // checkErrorCode rejects 0 too, which the broker would take for an end without an error.
@@ -73,12 +74,12 @@ func checkErrorCode(code int) error {
 
 // MoveTo moves the conversation to another conversation group of the same service. The group is created if necessary.
 func (c Conversation) MoveTo(group string) error {
-	return c.stage(&broker.Effect{Kind: broker.EffectMove, Group: group})
+	return c.stage(&model.Effect{Kind: model.EffectMove, Group: group})
 }
 
 // Timer requests a DialogTimer message after d, replacing any timer of the conversation. 0 cancels the timer.
 func (c Conversation) Timer(d time.Duration) error {
-	return c.stage(&broker.Effect{Kind: broker.EffectTimer, After: d})
+	return c.stage(&model.Effect{Kind: model.EffectTimer, After: d})
 }
 
 // TimerCron requests a DialogTimer message at every time that a cron spec matches in a time zone ("" is UTC).
@@ -86,10 +87,10 @@ func (c Conversation) TimerCron(spec, zone string) error {
 	if spec == "" {
 		return broker.ErrInvalid.With("the cron spec is empty")
 	}
-	return c.stage(&broker.Effect{Kind: broker.EffectTimer, Cron: spec, Zone: zone})
+	return c.stage(&model.Effect{Kind: model.EffectTimer, Cron: spec, Zone: zone})
 }
 
 // CancelTimer cancels the conversation's timer, if it has one, and withdraws a firing that still waits.
 func (c Conversation) CancelTimer() error {
-	return c.stage(&broker.Effect{Kind: broker.EffectCancelTimer})
+	return c.stage(&model.Effect{Kind: model.EffectCancelTimer})
 }

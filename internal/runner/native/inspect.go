@@ -1,11 +1,11 @@
 package native
 
 import (
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Inspect implements host.Inspected.
 func (r *Runner) Inspect() host.Inspection {
-	return host.Inspection{Limits: broker.AttemptLimits{Time: r.opts.Timeout}}
+	return host.Inspection{Limits: model.AttemptLimits{Time: r.opts.Timeout}}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/sbxml"
 )
 
@@ -32,7 +33,7 @@ func (m *Message) UID() string { return m.Message.UID(m.Queue) }
 // Key returns an idempotency key, formatted as a UUID, for one side effect outside Parley. It is the same in every attempt, also after forwarding or a
 // resubmit. Give each side effect its own label, such as "charge" and "receipt".
 func (m *Message) Key(label string) string {
-	return broker.IdempotencyKey(m.attempt.namespace, m.UID(), label)
+	return model.IdempotencyKey(m.attempt.namespace, m.UID(), label)
 }
 
 // Failure returns the code and description of an Error message, one whose Kind is broker.KindError.
@@ -55,7 +56,7 @@ func (m *Message) Send(queue string, out Outgoing) error {
 	if !out.At.IsZero() {
 		return broker.ErrInvalid.With("a handler cannot schedule a message with At: use Delay")
 	}
-	return m.attempt.stage(&broker.Effect{Kind: broker.EffectSendTo, Queue: queue, Message: clone(out)})
+	return m.attempt.stage(&model.Effect{Kind: model.EffectSendTo, Queue: queue, Message: clone(out)})
 }
 
 func clone(out Outgoing) Outgoing {
@@ -68,17 +69,17 @@ func (m *Message) Reply(out Outgoing) error { return m.Conversation().Send(out) 
 
 // DeadLetter has the commit move m to the dead-letter queue. Unlike returning the error of [DeadLetter], it keeps the staged effects.
 func (m *Message) DeadLetter(reason, description string) error {
-	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDeadLetter, Index: m.index, Reason: truncate(reason), Text: truncate(description)})
+	return m.attempt.stage(&model.Effect{Kind: model.EffectDeadLetter, Index: m.index, Reason: truncate(reason), Text: truncate(description)})
 }
 
 // Retry has the commit fail m alone, with cause as its last error; that may be nil. The other messages of the batch are consumed, and all staged
 // effects and SQL commit. m counts a failed delivery, and returns alone after the queue's backoff, or after the pause of a cause from [RetryAfter].
 // In a session, dialog or job it returns broker.ErrInvalid, since later messages would overtake m.
 func (m *Message) Retry(cause error) error {
-	if err := broker.CheckRetry(&m.Message); err != nil {
+	if err := model.CheckRetry(&m.Message); err != nil {
 		return err
 	}
-	e := broker.Effect{Kind: broker.EffectRetry, Index: m.index, After: -1}
+	e := model.Effect{Kind: model.EffectRetry, Index: m.index, After: -1}
 	if cause != nil {
 		e.Text = truncate(cause.Error())
 	}
@@ -91,7 +92,7 @@ func (m *Message) Retry(cause error) error {
 // Defer stages deferring m, after which it can be received only by its sequence number. A dialog message cannot be deferred. The last call of Defer, Retry or
 // DeadLetter wins.
 func (m *Message) Defer() error {
-	return m.attempt.stage(&broker.Effect{Kind: broker.EffectDefer, Index: m.index})
+	return m.attempt.stage(&model.Effect{Kind: model.EffectDefer, Index: m.index})
 }
 
 // EndConversation ends a conversation of another queue with an error after the commit, at least once. code must be positive.
@@ -99,10 +100,10 @@ func (m *Message) EndConversation(queue, conversation string, code int, text str
 	if err := checkErrorCode(code); err != nil {
 		return err
 	}
-	return m.attempt.stage(&broker.Effect{Kind: broker.EffectCommandEnd, Queue: queue, Conversation: conversation, Code: code, Text: text})
+	return m.attempt.stage(&model.Effect{Kind: model.EffectCommandEnd, Queue: queue, Conversation: conversation, Code: code, Text: text})
 }
 
 // Enable turns another queue ON after the commit, if its epoch is still that of the queue_disabled event.
 func (m *Message) Enable(queue string, epoch int64) error {
-	return m.attempt.stage(&broker.Effect{Kind: broker.EffectCommandEnable, Queue: queue, Epoch: epoch})
+	return m.attempt.stage(&model.Effect{Kind: model.EffectCommandEnable, Queue: queue, Epoch: epoch})
 }

@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/redistest"
 )
@@ -37,7 +38,7 @@ func runner(t *testing.T, o native.Options, f native.HandlerFunc) *native.Runner
 }
 
 func invocation(body string) *host.Invocation {
-	return &host.Invocation{Queue: "q", Attempt: 1, Unit: &broker.Unit{Messages: []broker.Message{{Body: []byte(body)}}}}
+	return &host.Invocation{Queue: "q", Attempt: 1, Unit: &model.Unit{Messages: []broker.Message{{Body: []byte(body)}}}}
 }
 
 type nilError struct{ text string }
@@ -46,7 +47,7 @@ func (e *nilError) Error() string { return e.text }
 
 type silentBroker struct{ host.EffectChecker }
 
-func (silentBroker) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error {
+func (silentBroker) CheckEffect(context.Context, *model.Unit, *model.Effect) error {
 	return broker.ErrUnreachable
 }
 
@@ -55,33 +56,33 @@ func TestOutcomes(t *testing.T) {
 	returns := func(err error) native.HandlerFunc {
 		return func(context.Context, *native.Message) error { return err }
 	}
-	rollback := func(reason, text string, pause time.Duration) broker.Settlement {
-		return broker.Settlement{Verdict: broker.VerdictRollback, FailReason: reason, FailText: text, Pause: pause}
+	rollback := func(reason, text string, pause time.Duration) model.Settlement {
+		return model.Settlement{Verdict: model.VerdictRollback, FailReason: reason, FailText: text, Pause: pause}
 	}
 	for name, tc := range map[string]struct {
 		handler native.HandlerFunc
-		want    broker.Settlement
+		want    model.Settlement
 	}{
-		"nil":         {returns(nil), broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSendTo, Queue: "out"}}}},
-		"error":       {returns(failed), rollback(broker.ReasonHandlerError, "no stock", -1)},
-		"retry after": {returns(native.RetryAfter(failed, time.Minute)), rollback(broker.ReasonHandlerError, "no stock", time.Minute)},
+		"nil":         {returns(nil), model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "out"}}}},
+		"error":       {returns(failed), rollback(model.ReasonHandlerError, "no stock", -1)},
+		"retry after": {returns(native.RetryAfter(failed, time.Minute)), rollback(model.ReasonHandlerError, "no stock", time.Minute)},
 		"wrapped dead letter": {
 			returns(fmt.Errorf("order: %w", native.DeadLetter("Bad", "why"))),
-			broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad", Description: "why"},
+			model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad", Description: "why"},
 		},
 		"postpone": {
 			returns(native.Postpone(time.Hour)),
-			broker.Settlement{Verdict: broker.VerdictPostpone, FailReason: broker.ReasonRemoteUnavailable, FailText: "the handler asked to be postponed", Pause: time.Hour, IsSnooze: true},
+			model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable, FailText: "the handler asked to be postponed", Pause: time.Hour, IsSnooze: true},
 		},
-		"panic":  {func(context.Context, *native.Message) error { panic("boom") }, rollback(broker.ReasonHandlerError, "panic: boom", -1)},
-		"Goexit": {func(context.Context, *native.Message) error { runtime.Goexit(); return nil }, rollback(broker.ReasonHandlerError, "the handler called runtime.Goexit", -1)},
+		"panic":  {func(context.Context, *native.Message) error { panic("boom") }, rollback(model.ReasonHandlerError, "panic: boom", -1)},
+		"Goexit": {func(context.Context, *native.Message) error { runtime.Goexit(); return nil }, rollback(model.ReasonHandlerError, "the handler called runtime.Goexit", -1)},
 		"typed nil error": {
 			returns((*nilError)(nil)),
-			rollback(broker.ReasonHandlerError, "panic: runtime error: invalid memory address or nil pointer dereference", -1),
+			rollback(model.ReasonHandlerError, "panic: runtime error: invalid memory address or nil pointer dereference", -1),
 		},
 		"timeout": {
 			func(ctx context.Context, _ *native.Message) error { <-ctx.Done(); return ctx.Err() },
-			rollback(broker.ReasonDeadlineExceeded, "timed out after 30s: context deadline exceeded", -1),
+			rollback(model.ReasonDeadlineExceeded, "timed out after 30s: context deadline exceeded", -1),
 		},
 		"ignored error of a late send": {
 			func(ctx context.Context, m *native.Message) error {
@@ -89,7 +90,7 @@ func TestOutcomes(t *testing.T) {
 				_ = m.Send("out", native.Outgoing{})
 				return nil
 			},
-			rollback(broker.ReasonDeadlineExceeded, "timed out after 30s", -1),
+			rollback(model.ReasonDeadlineExceeded, "timed out after 30s", -1),
 		},
 		"ignored effect limit": {
 			func(_ context.Context, m *native.Message) error {
@@ -97,7 +98,7 @@ func TestOutcomes(t *testing.T) {
 				}
 				return nil
 			},
-			rollback(broker.ReasonEffectLimit, "too many staged effects: the limit is 1000 effects of 4194304 bytes in total", -1),
+			rollback(model.ReasonEffectLimit, "too many staged effects: the limit is 1000 effects of 4194304 bytes in total", -1),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -124,7 +125,7 @@ func TestOutagesAndShutdownsDoNotCount(t *testing.T) {
 		_ = m.Send("out", native.Outgoing{})
 		return nil
 	}).Run(t.Context(), inv)
-	if res.Settlement.Verdict != broker.VerdictRelease || !errors.Is(res.Fault, host.ErrNoAnswer) {
+	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNoAnswer) {
 		t.Errorf("broker down: %+v", res)
 	}
 	ctx, shutDown := context.WithCancel(t.Context())
@@ -132,7 +133,7 @@ func TestOutagesAndShutdownsDoNotCount(t *testing.T) {
 		shutDown()
 		return ctx.Err()
 	}).Run(ctx, invocation(""))
-	if res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
+	if res.Settlement.Verdict != model.VerdictRelease || res.Fault != nil {
 		t.Errorf("shutdown: %+v", res)
 	}
 }
@@ -149,16 +150,16 @@ func TestStuckHandlersAreAbandonedUpToABound(t *testing.T) {
 			return nil
 		})
 		for range 100 {
-			if s := r.Run(t.Context(), invocation("")).Settlement; s.FailReason != broker.ReasonDeadlineExceeded {
+			if s := r.Run(t.Context(), invocation("")).Settlement; s.FailReason != model.ReasonDeadlineExceeded {
 				t.Fatalf("got %+v", s)
 			}
 		}
-		if res := r.Run(t.Context(), invocation("")); res.Settlement.Verdict != broker.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) {
+		if res := r.Run(t.Context(), invocation("")); res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) {
 			t.Errorf("at the bound: %+v", res)
 		}
 		close(unstick)
 		synctest.Wait()
-		if s := r.Run(t.Context(), invocation("")).Settlement; s.Verdict != broker.VerdictCommit || rejected.Load() != 100 {
+		if s := r.Run(t.Context(), invocation("")).Settlement; s.Verdict != model.VerdictCommit || rejected.Load() != 100 {
 			t.Errorf("afterwards: %+v, and %d late sends were rejected", s, rejected.Load())
 		}
 	})
@@ -252,7 +253,7 @@ func TestAPanicRollsBackSendsAndState(t *testing.T) {
 		t.Errorf("out has %q", got)
 	}
 	dead, err := b.List(t.Context(), "plain", 0, 10)
-	if err != nil || len(dead) != 1 || dead[0].Dead.LastError != "HandlerError: panic: boom" || dead[0].Dead.Reason != broker.ReasonMaxDeliveryCount {
+	if err != nil || len(dead) != 1 || dead[0].Dead.LastError != "HandlerError: panic: boom" || dead[0].Dead.Reason != model.ReasonMaxDeliveryCount {
 		t.Errorf("dead letters: %+v, %v", dead, err)
 	}
 }
@@ -325,7 +326,7 @@ func TestAReplyToAClientThatHasLeftIsADeadLetter(t *testing.T) {
 		}
 	}
 	if err == nil {
-		err = b.End(t.Context(), e.Handle, broker.Ending{}, 0)
+		err = b.End(t.Context(), e.Handle, model.Ending{}, 0)
 	}
 	close(ended)
 	if err != nil {

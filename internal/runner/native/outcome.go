@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/flow"
 )
 
@@ -54,7 +55,7 @@ func isDialogOver(err error) bool {
 func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, timedOut bool) {
 	s := &res.Settlement
 	rollback := func(reason, text string) {
-		s.Verdict, s.FailReason, s.FailText, s.Pause = broker.VerdictRollback, reason, truncate(text), -1
+		s.Verdict, s.FailReason, s.FailText, s.Pause = model.VerdictRollback, reason, truncate(text), -1
 	}
 	asked, _ := err.(*handlerError)
 	crashed, _ := err.(*crash)
@@ -62,17 +63,17 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 	case errors.Is(a.failure, host.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler returned
 		res.Fault = a.failure
 	case errors.Is(a.failure, ErrEffectLimit):
-		rollback(broker.ReasonEffectLimit, a.failure.Error())
+		rollback(model.ReasonEffectLimit, a.failure.Error())
 	case asked != nil && asked.dead != nil && !interrupted:
-		s.Verdict, s.Reason, s.Description = broker.VerdictDeadLetter, truncate(asked.dead.reason), truncate(asked.dead.description)
+		s.Verdict, s.Reason, s.Description = model.VerdictDeadLetter, truncate(asked.dead.reason), truncate(asked.dead.description)
 	case interrupted:
 	case crashed != nil:
 		res.Trap = truncate(crashed.text + "\n" + crashed.stack)
-		rollback(broker.ReasonHandlerError, crashed.text)
+		rollback(model.ReasonHandlerError, crashed.text)
 		a.messages[0].Logger().Error("a handler crashed; its attempt is rolled back", slog.String("error", s.FailText), slog.String("stack", crashed.stack))
 	case asked != nil && asked.postponed:
-		rollback(broker.ReasonRemoteUnavailable, asked.text)
-		s.Verdict, s.Pause, s.IsSnooze = broker.VerdictPostpone, asked.pause, asked.pause > 0
+		rollback(model.ReasonRemoteUnavailable, asked.text)
+		s.Verdict, s.Pause, s.IsSnooze = model.VerdictPostpone, asked.pause, asked.pause > 0
 	case timedOut || asked == nil:
 		limit := r.opts.Timeout
 		if a.step != nil {
@@ -82,12 +83,12 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 		if err != nil {
 			text += ": " + err.Error()
 		}
-		rollback(broker.ReasonDeadlineExceeded, text)
+		rollback(model.ReasonDeadlineExceeded, text)
 	default:
-		rollback(broker.ReasonHandlerError, asked.text)
+		rollback(model.ReasonHandlerError, asked.text)
 		s.Pause = asked.pause
 		if s.Unit.Messages[0].IsJob() {
-			s.Cause = broker.BoundCause(asked.cause)
+			s.Cause = model.BoundCause(asked.cause)
 		}
 	}
 }

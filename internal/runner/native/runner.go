@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Defaults of Options, the same as for a WebAssembly plugin.
@@ -85,7 +85,7 @@ func (r *Runner) Close(context.Context) error {
 
 // Run implements host.Runner. If the unit has several messages, a handler other than a BatchFunc is called for each in turn, in one transaction.
 func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result) {
-	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
+	res.Settlement = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}
 	if ctx.Err() != nil {
 		return res
 	}
@@ -106,7 +106,7 @@ func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	cancel()
 	res.Elapsed = time.Since(start)
 	if err == nil && a.failure == nil {
-		res.Settlement.Verdict, res.Settlement.Effects = broker.VerdictCommit, a.effects
+		res.Settlement.Verdict, res.Settlement.Effects = model.VerdictCommit, a.effects
 	} else {
 		r.fail(&res, a, err, ctx.Err() != nil, timedOut)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Get returns a copy of a value in the state of the message's session or conversation group, including changes that this attempt has staged.
@@ -20,22 +21,22 @@ func (m *Message) Get(key string) (value []byte, ok bool, err error) {
 	}
 	value, ok = a.inv.Unit.State[key]
 	if i, staged := a.written[key]; staged {
-		value, ok = a.effects[i].Value, a.effects[i].Kind == broker.EffectPutState
+		value, ok = a.effects[i].Value, a.effects[i].Kind == model.EffectPutState
 	}
 	return bytes.Clone(value), ok, nil
 }
 
 // Put stages a state value.
 func (m *Message) Put(key string, value []byte) error {
-	return m.changeState(&broker.Effect{Kind: broker.EffectPutState, Key: key, Value: bytes.Clone(value)})
+	return m.changeState(&model.Effect{Kind: model.EffectPutState, Key: key, Value: bytes.Clone(value)})
 }
 
 // Delete stages the removal of a state value. A missing key is no error.
 func (m *Message) Delete(key string) error {
-	return m.changeState(&broker.Effect{Kind: broker.EffectDeleteState, Key: key})
+	return m.changeState(&model.Effect{Kind: model.EffectDeleteState, Key: key})
 }
 
-func (m *Message) changeState(e *broker.Effect) error {
+func (m *Message) changeState(e *model.Effect) error {
 	if e.Key == "" {
 		return broker.ErrInvalid.With("a state key must not be empty")
 	}

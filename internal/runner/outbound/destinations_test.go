@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 func liveHeap() int64 {
@@ -31,7 +32,7 @@ func BenchmarkDeadDestinations(b *testing.B) {
 	rules := Rules{Grants: []Grant{anyPublic}, Limits: DefaultLimits, BreakerPerURL: true}
 	before := liveHeap()
 	for i := range 100_000 {
-		inv := &host.Invocation{Unit: &broker.Unit{Messages: []broker.Message{{StoredUID: "uid"}}}}
+		inv := &host.Invocation{Unit: &model.Unit{Messages: []broker.Message{{StoredUID: "uid"}}}}
 		s := NewSession(b.Context(), client, &rules, inv, func(text string) string { return text })
 		req, _ := NewRequest("POST", "https://c"+strconv.Itoa(i)+".test", nil)
 		call, _ := s.Start(req)

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // maxListedBreakers bounds the destinations in a heartbeat.
@@ -17,7 +17,7 @@ const maxListedBreakers = 20
 func (c *Client) Inspect(rules *Rules, redact func(string) string) host.Inspection {
 	var state host.Inspection
 	if l := rules.Effective(); len(rules.Grants) > 0 {
-		state.Limits = broker.AttemptLimits{HTTPCalls: l.Calls, HTTPOpen: l.Open, HTTPRequest: l.Request, HTTPResponse: l.Response, HTTPTime: l.Time}
+		state.Limits = model.AttemptLimits{HTTPCalls: l.Calls, HTTPOpen: l.Open, HTTPRequest: l.Request, HTTPResponse: l.Response, HTTPTime: l.Time}
 	}
 	if c != nil {
 		state.Breakers = c.breakers.listOpen()
@@ -29,9 +29,9 @@ func (c *Client) Inspect(rules *Rules, redact func(string) string) host.Inspecti
 	return state
 }
 
-func (bs *breakers) listOpen() []broker.OpenBreakers {
+func (bs *breakers) listOpen() []model.OpenBreakers {
 	bs.mu.Lock()
-	byOrigin := map[Origin]broker.OpenBreakers{}
+	byOrigin := map[Origin]model.OpenBreakers{}
 	for _, b := range bs.failing {
 		if b.pause == 0 {
 			continue
@@ -46,7 +46,7 @@ func (bs *breakers) listOpen() []broker.OpenBreakers {
 	oldest := slices.SortedFunc(maps.Keys(byOrigin), func(a, b Origin) int {
 		return cmp.Or(byOrigin[a].Since.Compare(byOrigin[b].Since), cmp.Compare(a.Host, b.Host))
 	})
-	var all []broker.OpenBreakers
+	var all []model.OpenBreakers
 	for _, to := range oldest[:min(len(oldest), maxListedBreakers)] {
 		open := byOrigin[to]
 		open.Destination = to.String()

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // MaxRetryAfter is the longest Retry-After that is honoured.
@@ -137,7 +137,7 @@ func (s *Session) Postpone(res *host.Result) bool {
 	} else if settlement.FailText != "" {
 		text += "; " + settlement.FailText
 	}
-	settlement.Verdict, settlement.FailReason, settlement.FailText = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, text
+	settlement.Verdict, settlement.FailReason, settlement.FailText = model.VerdictPostpone, model.ReasonRemoteUnavailable, text
 	if retryAfter > max(settlement.Pause, 0) { // the jitter keeps all waiting messages from returning in the same instant
 		settlement.Pause = retryAfter + rand.N(retryAfter/10+1)
 	}

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // statuses answers /STATUS with that status and the query as Retry-After, and never answers /hang.
@@ -30,7 +30,7 @@ func statuses(t *testing.T, calls *atomic.Int64) string {
 }
 
 func rolledBack(s *Session) (res host.Result) {
-	res.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, FailText: "failed", Pause: -1}
+	res.Settlement = model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: "failed", Pause: -1}
 	s.Postpone(&res)
 	return res
 }
@@ -69,7 +69,7 @@ func TestWhichFailuresArePostponed(t *testing.T) {
 			s.Close(call)
 		}
 		got := rolledBack(s).Settlement
-		if postponed := got.Verdict == broker.VerdictPostpone && got.FailReason == broker.ReasonRemoteUnavailable; postponed != c.want {
+		if postponed := got.Verdict == model.VerdictPostpone && got.FailReason == model.ReasonRemoteUnavailable; postponed != c.want {
 			t.Errorf("%v: got %+v", c.calls, got)
 		}
 	}
@@ -128,10 +128,10 @@ func TestABreakerOpensForOneDestinationAfterFiveMessages(t *testing.T) {
 	for _, b := range x.client.breakers.failing {
 		b.nextProbe = time.Now().Add(time.Hour)
 	}
-	if res := attempt(down + "/200"); !res.CircuitOpen || res.Settlement.Verdict != broker.VerdictPostpone || calls.Load() != 24 {
+	if res := attempt(down + "/200"); !res.CircuitOpen || res.Settlement.Verdict != model.VerdictPostpone || calls.Load() != 24 {
 		t.Errorf("behind the open breaker: %+v after %d calls", res, calls.Load())
 	}
-	if res := attempt(up + "/200"); res.Settlement.Verdict != broker.VerdictRollback {
+	if res := attempt(up + "/200"); res.Settlement.Verdict != model.VerdictRollback {
 		t.Errorf("the other destination: %+v", res)
 	}
 	for _, b := range x.client.breakers.failing {

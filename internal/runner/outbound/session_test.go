@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 type (
@@ -53,7 +54,7 @@ func newTester(t *testing.T, o Options, grants ...string) *tester {
 
 func (x *tester) session() *Session {
 	x.messages++
-	inv := &host.Invocation{Queue: "q", Unit: &broker.Unit{Messages: []broker.Message{{StoredUID: strconv.Itoa(x.messages)}}}}
+	inv := &host.Invocation{Queue: "q", Unit: &model.Unit{Messages: []broker.Message{{StoredUID: strconv.Itoa(x.messages)}}}}
 	s := NewSession(x.t.Context(), x.client, &x.rules, inv, func(text string) string { return text })
 	x.t.Cleanup(func() { s.End() })
 	return s

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // slowAPI is a server in memory, for a fake clock. Like a socket's buffer, it takes a whole request at once.
@@ -72,7 +73,7 @@ func newSlowAPI(t *testing.T, latency, stated time.Duration) *slowAPI {
 func (a *slowAPI) deliver(message, attempts, size int) (waits []time.Duration, succeeded bool) {
 	uid := strconv.Itoa(message)
 	for attempt := 1; attempt <= attempts && !succeeded; attempt++ {
-		inv := &host.Invocation{Attempt: attempt, Unit: &broker.Unit{Messages: []broker.Message{{StoredUID: uid}}}}
+		inv := &host.Invocation{Attempt: attempt, Unit: &model.Unit{Messages: []broker.Message{{StoredUID: uid}}}}
 		s := NewSession(a.t.Context(), a.client, &a.rules, inv, func(text string) string { return text })
 		req, _ := NewRequest(a.method, "http://127.0.0.1", make([]byte, size))
 		if a.key != "" {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Limits of one read of receipts. Rows beyond bytesPerRead are discarded, so a sweep requests fewer at a time while they are large.
@@ -17,7 +17,7 @@ const (
 
 // applyAll applies receipts in their order, and counts in queues those that must wait.
 func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedReceipt, queues map[string]*queueSweep) (failed error) {
-	var read []broker.QueueReceipt // the leading receipts of lacking, with their effects
+	var read []model.QueueReceipt // the leading receipts of lacking, with their effects
 	for most := receiptsPerRead; len(lacking) > 0; {
 		isHeld := s.recovery.Recovery != nil && s.recovery.isHeld
 		if len(read) == 0 && !isHeld {
@@ -42,7 +42,7 @@ func (s *sweeper) applyAll(ctx context.Context, source string, lacking []listedR
 }
 
 // applySome applies one or more leading receipts, and returns how many are now applied or no longer exist.
-func (s *sweeper) applySome(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
+func (s *sweeper) applySome(ctx context.Context, receipts []model.QueueReceipt, ordinal int64) (int, error) {
 	stored := 0
 	for stored < len(receipts) && receipts[stored].Effects != nil {
 		stored++
@@ -65,15 +65,15 @@ const readReceiptsSQL = `SELECT coalesce(r.grp, ''), r.effects, r.earlier
 
 // readReceipts reads at least the first receipt of listed. A receipt that another sweep has deleted is returned without effects. Deadlines are
 // computed before the read, so that they expire before Redis can forget a receipt that is deleted after it.
-func (d *Database) readReceipts(ctx context.Context, source string, listed []listedReceipt) ([]broker.QueueReceipt, error) {
-	receipts, numbers := make([]broker.QueueReceipt, len(listed)), make([]int64, len(listed))
+func (d *Database) readReceipts(ctx context.Context, source string, listed []listedReceipt) ([]model.QueueReceipt, error) {
+	receipts, numbers := make([]model.QueueReceipt, len(listed)), make([]int64, len(listed))
 	for i, l := range listed {
 		now, err := d.broker.QueueClock(ctx, l.Queue)
 		if err != nil {
 			return nil, err
 		}
 		receipts[i].Queue, numbers[i] = l.Queue, l.Number
-		receipts[i].DatabaseReceipt = broker.DatabaseReceipt{Source: source, Number: l.Number, Deadline: now.Add(d.opt.Horizon)}
+		receipts[i].DatabaseReceipt = model.DatabaseReceipt{Source: source, Number: l.Number, Deadline: now.Add(d.opt.Horizon)}
 	}
 	count := 0
 	_, err := d.collect(ctx, func(rows pgx.Rows) error {

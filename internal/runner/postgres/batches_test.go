@@ -4,20 +4,21 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
 // commitRetrying is commit for a handler that does nothing for message i but retry it.
 func (d *delivery) commitRetrying(i int) *delivery {
 	d.Helper()
-	effects := []broker.Effect{{Kind: broker.EffectRetry, Index: i}}
+	effects := []model.Effect{{Kind: model.EffectRetry, Index: i}}
 	for k, m := range d.tx.Unit().Messages {
 		if k != i {
 			must(d.query("INSERT INTO log (body) VALUES ($1)", string(m.Body)))
-			effects = append(effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}})
+			effects = append(effects, model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}})
 		}
 	}
-	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: effects}).wantVerdict(broker.VerdictCommit, "")
+	return d.end(model.Settlement{Verdict: model.VerdictCommit, Effects: effects}).wantVerdict(model.VerdictCommit, "")
 }
 
 func newBatchRig(t *testing.T) *rig {
@@ -37,7 +38,7 @@ func TestARetriedMessageRunsAgainUntilItCommits(t *testing.T) {
 	r.want("a c b", "a c b")
 
 	r.loseWrites(written)
-	r.receive(10).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(10).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a c b", "a c b")
 	r.wantBodies("in", "")
@@ -77,9 +78,9 @@ func TestACommitThatRetriesAMessageIsNotRepeatedAfterALoss(t *testing.T) {
 	r.apply("queues: [{name: in, max_delivery_count: 1, retry: {initial: 0s}}]")
 	r.send("", "a", "b")
 	written := r.redis.Written(t)
-	r.receive(10).claim().commit(broker.Effect{Kind: broker.EffectRetry, Index: 1}).settle()
+	r.receive(10).claim().commit(model.Effect{Kind: model.EffectRetry, Index: 1}).settle()
 	r.loseWrites(written)
-	r.receive(10).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(10).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a b", "a b")
 	r.wantBodies(deadLetters, "b")
@@ -95,7 +96,7 @@ func TestEqualSendsOfSuccessiveRetriesAreSeparateMessages(t *testing.T) {
 	r.send("", "a")
 	uids := map[string]bool{}
 	for range 3 {
-		r.receive(1).claim().commit(broker.Effect{Kind: broker.EffectRetry}).settle()
+		r.receive(1).claim().commit(model.Effect{Kind: model.EffectRetry}).settle()
 	}
 	for _, m := range r.messages("out") {
 		uids[m.UID("out")] = true

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/model/fence"
 )
 
@@ -24,17 +25,17 @@ const (
 
 // Broker is what the protocol needs of the broker. *redisbroker.Broker implements it.
 type Broker interface {
-	broker.Receipts
+	model.Receipts
 	host.EffectChecker
-	broker.Peeker
-	// Queue is broker.QueueAdmin.Queue.
+	model.Peeker
+	// Queue is model.QueueAdmin.Queue.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 	// ReportDatabase publishes the state of the receipts and the outbox.
-	ReportDatabase(ctx context.Context, r broker.DatabaseReport) error
+	ReportDatabase(ctx context.Context, r model.DatabaseReport) error
 	// NamespaceIdentity distinguishes the namespace from one of the same name on another server.
 	NamespaceIdentity(ctx context.Context) (string, error)
 	// RecoveryOf returns nil unless queues wait behind the recovery fence for a sweep of d.
-	RecoveryOf(ctx context.Context, d *fence.Database) (broker.Recovery, error)
+	RecoveryOf(ctx context.Context, d *fence.Database) (model.Recovery, error)
 	// ReportLostReceipts emits the event receipts_lost.
 	ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error
 }
@@ -140,7 +141,7 @@ func (d *Database) Close() {
 }
 
 // fillReceipt sets the effects and the deadline of r. It leaves both unset if no effect needs storing. unit may be nil.
-func (d *Database) fillReceipt(ctx context.Context, r *broker.DatabaseReceipt, queue string, unit *broker.Unit, effects []broker.Effect) (err error) {
+func (d *Database) fillReceipt(ctx context.Context, r *model.DatabaseReceipt, queue string, unit *model.Unit, effects []model.Effect) (err error) {
 	if r.Effects, err = d.broker.EncodeEffects(ctx, queue, unit, effects); err != nil || r.Effects == nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -93,7 +94,7 @@ func TestASecondRedisGetsTheDatabaseOnlyWhenTheFirstIsGone(t *testing.T) {
 		t.Errorf("the second Redis: %v", err)
 	}
 	staging.send("", "x")
-	staging.receive(1).claim().wantSkipped(broker.VerdictPostpone).wantVerdict(broker.VerdictPostpone, "another Redis").die()
+	staging.receive(1).claim().wantSkipped(model.VerdictPostpone).wantVerdict(model.VerdictPostpone, "another Redis").die()
 	if report := staging.report(); !strings.Contains(report.Error, "another Redis") {
 		t.Errorf("its report: %+v", report)
 	}
@@ -102,7 +103,7 @@ func TestASecondRedisGetsTheDatabaseOnlyWhenTheFirstIsGone(t *testing.T) {
 	stop()
 	staging.check(staging.db.Ping(t.Context()))
 	production.send("", "y")
-	production.receive(1).claim().wantSkipped(broker.VerdictPostpone).die()
+	production.receive(1).claim().wantSkipped(model.VerdictPostpone).die()
 }
 
 func TestRunningHostsKeepTheDatabaseAfterAFlush(t *testing.T) {
@@ -174,10 +175,10 @@ func TestADeadLetterThatIsForwardedBackRunsAgain(t *testing.T) {
 	r := newRig(t)
 	r.apply("queues: [{name: in, forward_dead_letters_to: retry}, {name: retry, forward_to: in}]")
 	r.send("", "a")
-	unwanted := broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Unwanted"}
+	unwanted := model.Effect{Kind: model.EffectDeadLetter, Reason: "Unwanted"}
 	r.receive(1).claim().commit(unwanted).settle()
 	r.receive(1).claim().commit(unwanted).die()
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle() // a redelivery, not a return
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle() // a redelivery, not a return
 	r.receive(1).claim().commit().settle()
 	r.sweep()
 	r.want("a a a", "a a a")
@@ -201,7 +202,7 @@ func TestADeadLetterKeepsOnlyItsOwnKey(t *testing.T) {
 	for range 3 {
 		r.check(cleaner.clean(t.Context(), "in"))
 	}
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 }
 
 func TestADatabaseThatIsDefinedTwiceIsReportedTwice(t *testing.T) {

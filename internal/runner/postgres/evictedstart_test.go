@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -34,17 +35,17 @@ func (r *rig) awaitEviction(id string) {
 }
 
 // startKid has the next workflow of the queue parents start a child, always with the same uid.
-func (r *rig) startKid(page broker.JournalCommit) {
+func (r *rig) startKid(page model.JournalCommit) {
 	page.Page, page.Pages, page.Digest = []byte("start"), 1, "v1"
-	r.commitOn("parents", broker.Effect{Kind: broker.EffectJournal, Journal: &page}, broker.Effect{
-		Kind: broker.EffectChild, From: "parents", Queue: "work", Text: broker.ChildStart, UID: "0123456789abcdef",
+	r.commitOn("parents", model.Effect{Kind: model.EffectJournal, Journal: &page}, model.Effect{
+		Kind: model.EffectChild, From: "parents", Queue: "work", Text: model.ChildStart, UID: "0123456789abcdef",
 		Message: broker.Outgoing{MessageID: "kid", Body: []byte("one")},
 	})
 }
 
 func (r *rig) startKidOfNewParent() {
 	must(r.b.Send(r.Context(), "parents", broker.Outgoing{}))
-	r.startKid(broker.JournalCommit{Outcome: broker.JobCompleted})
+	r.startKid(model.JournalCommit{Outcome: broker.JobCompleted})
 }
 
 func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
@@ -52,7 +53,7 @@ func TestAStartThatComesAgainIsDroppedAfterItsJobWasEvicted(t *testing.T) {
 	r := newEvictingRig(t)
 	r.send("", "upstream")
 	written := r.redis.Written(t)
-	start := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
+	start := model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
 	r.commitWithoutDatabase(start)
 	r.runJobAndAnother()
 	r.loseWrites(written)
@@ -67,12 +68,12 @@ func TestAChildThatIsStartedAgainAfterItsEvictionGivesNoEmptyResult(t *testing.T
 	r := newEvictingRig(t)
 	parent := must(r.b.StartedJob(t.Context(), "parents", must(r.b.Send(t.Context(), "parents", broker.Outgoing{MessageID: "parent"}))[0]))
 	written := r.redis.Written(t)
-	r.startKid(broker.JournalCommit{Children: true})
+	r.startKid(model.JournalCommit{Children: true})
 	r.runJobAndAnother()
 	r.loseWrites(written)
 	r.recover()
 	r.awaitEviction("kid")
-	r.startKid(broker.JournalCommit{Children: true})
+	r.startKid(model.JournalCommit{Children: true})
 	r.messages("work")
 	r.wantNoMessage()
 	mail := must(r.b.ReadJournal(t.Context(), "parents", parent.UID, 0, true)).Mail
@@ -88,8 +89,8 @@ func TestAJobWhoseMessageAnEarlierJobHasCommittedIsParked(t *testing.T) {
 		"a child": (*rig).startKidOfNewParent,
 		"a plain job": func(r *rig) {
 			r.send("", "upstream")
-			r.commitWithoutDatabase(broker.Effect{
-				Kind: broker.EffectSendTo, Queue: "work", UID: "0123456789abcdef", Message: broker.Outgoing{MessageID: "kid", Body: []byte("one")},
+			r.commitWithoutDatabase(model.Effect{
+				Kind: model.EffectSendTo, Queue: "work", UID: "0123456789abcdef", Message: broker.Outgoing{MessageID: "kid", Body: []byte("one")},
 			})
 		},
 	}
@@ -140,14 +141,14 @@ func TestAJobThatGotItsReceiptAsADeadLetterCompletesAfterARetry(t *testing.T) {
 				r.step("step", broker.JobCompleted).settle()
 			}
 			r.start("a", "one")
-			r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}).settle()
+			r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"}).settle()
 			written := r.redis.Written(t)
 			must(r.b.RetryJob(t.Context(), "work", "a", ""))
 			r.runJob().settle()
 			r.recoverFrom(written, func() { r.check(r.b.SetStatus(t.Context(), "work", broker.QueueSendDisabled)) })
 			r.check(r.b.SetStatus(t.Context(), "work", broker.QueueActive))
 			must(r.b.RetryJob(t.Context(), "work", "a", ""))
-			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 			r.wantJob("a", "", "completed one")
 		})
 	}

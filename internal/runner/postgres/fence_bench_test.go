@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -18,12 +19,12 @@ func BenchmarkFence(b *testing.B) {
 	r.queue, r.db.opt.Horizon = "work", time.Hour
 	r.register()
 	written := r.redis.Written(b)
-	reader := must(r.b.OpenReader(b.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true}))
-	next := broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1}
+	reader := must(r.b.OpenReader(b.Context(), "work", model.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true}))
+	next := model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1}
 	for i := range lost {
 		must(r.b.Send(b.Context(), "work", broker.Outgoing{MessageID: fmt.Sprint("job-", i), Body: []byte("order")}))
 		d := &delivery{rig: r, reader: reader, unit: must(reader.Turn(b.Context(), next)).Units[0]}
-		next.Settle = []broker.Settlement{d.claim().commit(broker.Effect{Kind: broker.EffectJobResult, Queue: "work", Value: []byte("done")}).result.Settlement}
+		next.Settle = []model.Settlement{d.claim().commit(model.Effect{Kind: model.EffectJobResult, Queue: "work", Value: []byte("done")}).result.Settlement}
 	}
 	var fenced time.Duration
 	for b.Loop() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -61,12 +62,12 @@ func (r *rig) wantNoJobShown() {
 func (r *rig) wantNoDelivery(queue string) {
 	r.Helper()
 	r.messages(queue)
-	if got := must(r.b.Receive(r.Context(), queue, broker.ReceiveOptions{Max: 1})); len(got) > 0 {
+	if got := must(r.b.Receive(r.Context(), queue, model.ReceiveOptions{Max: 1})); len(got) > 0 {
 		r.Errorf("a lock token got a message of %s", queue)
 	}
-	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute}))
+	reader := must(r.b.OpenReader(r.Context(), queue, model.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute}))
 	for range 2 { // only one of the calls takes the fast path
-		if units := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units; len(units) > 0 {
+		if units := must(reader.Turn(r.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units; len(units) > 0 {
 			r.Errorf("a reader got %s of %s", units[0].Messages[0].MessageID, queue)
 		}
 	}
@@ -111,9 +112,9 @@ func TestASignalAfterTheLossGoesToANewJobIfTheOldOneHadEnded(t *testing.T) {
 		redistest.Eventually(t, "the signal", func() bool { return r.startAndSignal("cart") == nil })
 		r.wantNewCart()
 	})
-	effects := []broker.Effect{
-		{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "cart"}},
-		{Kind: broker.EffectSignal, Queue: "work", Text: "add", Message: broker.Outgoing{MessageID: "cart"}},
+	effects := []model.Effect{
+		{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "cart"}},
+		{Kind: model.EffectSignal, Queue: "work", Text: "add", Message: broker.Outgoing{MessageID: "cart"}},
 	}
 	t.Run("from a handler without a database", func(t *testing.T) {
 		r := newFencedRig(t, "")
@@ -148,7 +149,7 @@ func TestALostCancelEndsItsJobBeforeThatComesDue(t *testing.T) {
 	d := r.receive(1).claim()
 	must(r.b.Send(t.Context(), "ship", broker.Outgoing{MessageID: "order", Delay: time.Millisecond}))
 	written := r.redis.Written(t)
-	d.commit(broker.Effect{Kind: broker.EffectCancelJob, Queue: "ship", Message: broker.Outgoing{MessageID: "order"}}).settle()
+	d.commit(model.Effect{Kind: model.EffectCancelJob, Queue: "ship", Message: broker.Outgoing{MessageID: "order"}}).settle()
 	r.loseWrites(written)
 	r.wantNoDelivery("ship")
 	if scheduled := must(r.b.Queue(t.Context(), "ship")).Counts.Scheduled; scheduled != 1 {
@@ -173,10 +174,10 @@ func TestAChildThatWasCancelledBeforeTheLossNeverRuns(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
-	r.requestChild(broker.ChildStart, 1)
+	r.requestChild(model.ChildStart, 1)
 	written := r.redis.Written(t)
 	r.signal("a")
-	r.requestChild(broker.ChildCancel, 2)
+	r.requestChild(model.ChildCancel, 2)
 	r.loseWrites(written)
 	r.wantNoDelivery("kids")
 	r.recover()
@@ -260,7 +261,7 @@ func TestARepairBehindTheFenceUndoesNoChild(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
-	r.requestChild(broker.ChildStart, 1)
+	r.requestChild(model.ChildStart, 1)
 	written := r.redis.Written(t)
 	r.loseWrites(written)
 	// As if only the parent's node had changed, and had lost the parent.
@@ -302,7 +303,7 @@ func TestOnlyQueuesWithJobsOrADatabaseAreFenced(t *testing.T) {
 	r.receive(1).claim().commit().settle()
 	r.loseWrites(r.redis.Written(t))
 	r.wantNoDelivery("in")
-	if got := must(r.b.Receive(t.Context(), "out", broker.ReceiveOptions{Max: 1})); len(got) != 1 {
+	if got := must(r.b.Receive(t.Context(), "out", model.ReceiveOptions{Max: 1})); len(got) != 1 {
 		t.Errorf("a queue without a database delivered %d messages, want 1", len(got))
 	}
 	r.recover()
@@ -337,7 +338,7 @@ func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
 	r.loseWrites(written)
 	recovery := must(r.db.owedRecovery(t.Context()))
 	r.loseWrites(written)
-	if _, _, err := recovery.ApplyReceipts(t.Context(), []broker.QueueReceipt{{Queue: "work", DatabaseReceipt: *d.receipt()}}); !errors.Is(err, broker.ErrUnreachable) {
+	if _, _, err := recovery.ApplyReceipts(t.Context(), []model.QueueReceipt{{Queue: "work", DatabaseReceipt: *d.receipt()}}); !errors.Is(err, broker.ErrUnreachable) {
 		t.Errorf("a receipt of the first sweep: %v", err)
 	}
 	if err := recovery.End(t.Context()); !errors.Is(err, broker.ErrUnreachable) {
@@ -351,7 +352,7 @@ func TestASecondFailoverDuringTheSweepKeepsTheFence(t *testing.T) {
 func TestACancelAfterTheFenceHidesNoCommitOfAnOpenTransaction(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "")
-	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true})).Close(t.Context()))
+	r.check(must(r.b.OpenReader(t.Context(), "work", model.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true})).Close(t.Context()))
 	r.start("a", "one")
 	written := r.redis.Written(t)
 	d := r.receive(1).claim()
@@ -392,10 +393,10 @@ func TestAFullRedisLiftsTheFence(t *testing.T) {
 
 func TestARepeatedSignalOrCancelSparesTheNextJobWithItsID(t *testing.T) {
 	tier.Slow(t)
-	signal := broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "end", Message: broker.Outgoing{MessageID: "a"}}
-	cancel := broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "a"}}
+	signal := model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "end", Message: broker.Outgoing{MessageID: "a"}}
+	cancel := model.Effect{Kind: model.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "a"}}
 	for name, c := range map[string]struct {
-		effect broker.Effect
+		effect model.Effect
 		end    broker.JobStatus // "": the first job never runs
 	}{"signal": {signal, broker.JobCompleted}, "cancel": {cancel, broker.JobCancelled}, "cancel before any commit": {cancel, ""}} {
 		t.Run(name, func(t *testing.T) {
@@ -428,8 +429,8 @@ func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
 	r := newFencedRig(t, "{name: ledger, requires_duplicate_detection: on}")
 	r.send("", "upstream")
 	written := r.redis.Written(t)
-	entry := func(at string) broker.Effect {
-		return broker.Effect{Kind: broker.EffectSendTo, Queue: "ledger", Message: broker.Outgoing{MessageID: "y", Body: []byte(at)}}
+	entry := func(at string) model.Effect {
+		return model.Effect{Kind: model.EffectSendTo, Queue: "ledger", Message: broker.Outgoing{MessageID: "y", Body: []byte(at)}}
 	}
 	r.queue = "ledger"
 	r.commitWithoutDatabase(entry("12:00"))
@@ -437,18 +438,18 @@ func TestAnIDAloneMarksARepeatWhereDuplicatesAreDetected(t *testing.T) {
 	r.loseWrites(written)
 	r.recover()
 	r.commitWithoutDatabase(entry("12:01"))
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.wantLogged("12:00")
 }
 
 // commitWithoutDatabase handles the next message of the queue in.
-func (r *rig) commitWithoutDatabase(effects ...broker.Effect) { r.commitOn("in", effects...) }
+func (r *rig) commitWithoutDatabase(effects ...model.Effect) { r.commitOn("in", effects...) }
 
-func (r *rig) commitOn(queue string, effects ...broker.Effect) {
-	reader := must(r.b.OpenReader(r.Context(), queue, broker.ReaderOptions{Slots: 1, Limit: 10, Lease: time.Minute}))
-	unit := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
+func (r *rig) commitOn(queue string, effects ...model.Effect) {
+	reader := must(r.b.OpenReader(r.Context(), queue, model.ReaderOptions{Slots: 1, Limit: 10, Lease: time.Minute}))
+	unit := must(reader.Turn(r.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units[0]
 	d := delivery{rig: r, reader: reader}
-	d.result.Settlement = broker.Settlement{Unit: unit, Verdict: broker.VerdictCommit, Effects: effects}
+	d.result.Settlement = model.Settlement{Unit: unit, Verdict: model.VerdictCommit, Effects: effects}
 	d.settle()
 }
 
@@ -456,10 +457,10 @@ func TestARepairUndoesNoChildWhoseParentHadHeardOfItsCompletion(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	r.start("a", "")
-	r.requestChild(broker.ChildStart, 1)
+	r.requestChild(model.ChildStart, 1)
 	written := r.redis.Written(t)
-	kid := must(r.b.Receive(t.Context(), "kids", broker.ReceiveOptions{Max: 1}))[0]
-	must(r.b.Settle(t.Context(), "kids", kid.Token, broker.Settlement{Verdict: broker.VerdictCommit}))
+	kid := must(r.b.Receive(t.Context(), "kids", model.ReceiveOptions{Max: 1}))[0]
+	must(r.b.Settle(t.Context(), "kids", kid.Token, model.Settlement{Verdict: model.VerdictCommit}))
 	r.step("book", broker.JobCompleted).settle()
 	r.loseWrites(written)
 	r.recover()
@@ -476,7 +477,7 @@ func TestADebounceThatComesAgainRunsNoSecondJob(t *testing.T) {
 	r.startWith(broker.Outgoing{MessageID: "a", Body: []byte("stale"), Debounce: time.Hour})
 	r.send("", "upstream")
 	written := r.redis.Written(t)
-	debounce := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one"), Debounce: time.Millisecond}}
+	debounce := model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: "a", Body: []byte("one"), Debounce: time.Millisecond}}
 	r.commitWithoutDatabase(debounce)
 	r.runJob().settle()
 	r.loseWrites(written)

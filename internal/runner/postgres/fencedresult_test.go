@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -12,14 +13,14 @@ func TestAChildThatCommitsBehindTheFenceTellsItsParentItsResult(t *testing.T) {
 	tier.Slow(t)
 	r := newFencedRig(t, "{name: kids, jobs: {}}")
 	parent := r.start("a", "")
-	r.requestChild(broker.ChildStart, 1)
+	r.requestChild(model.ChildStart, 1)
 	r.queue = "kids"
 	running := r.receive(1).claim()
 	r.loseWrites(r.redis.Written(t)) // a restart that loses nothing
-	running.commit(broker.Effect{Kind: broker.EffectJobResult, Queue: "kids", Value: []byte("42")}).settle()
+	running.commit(model.Effect{Kind: model.EffectJobResult, Queue: "kids", Value: []byte("42")}).settle()
 	r.queue = "work"
 	r.recover()
-	var mail []broker.JobMail
+	var mail []model.JobMail
 	redistest.Eventually(t, "the child's outcome", func() bool {
 		r.messages("work")
 		mail = must(r.b.ReadJournal(t.Context(), "work", parent.UID, 0, true)).Mail

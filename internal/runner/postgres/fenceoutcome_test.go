@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -26,7 +27,7 @@ func (r *rig) wantSignalBefore(uid string, deadline time.Time) {
 	}
 }
 
-var paid = broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "paid", Message: broker.Outgoing{MessageID: "order"}}
+var paid = model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "paid", Message: broker.Outgoing{MessageID: "order"}}
 
 func TestASignalBehindTheFenceKeepsTheTimeOfItsCommit(t *testing.T) {
 	tier.Slow(t)
@@ -86,7 +87,7 @@ func TestACancelBehindTheFenceArrivesBeforeItsJobComesDue(t *testing.T) {
 	r.send("", "refund")
 	r.startWith(broker.Outgoing{MessageID: "order", Delay: time.Hour})
 	r.restartRedis()
-	r.commitWithoutDatabase(broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}})
+	r.commitWithoutDatabase(model.Effect{Kind: model.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}})
 	r.sweepOnce()
 	r.wantCancelled("order")
 }
@@ -101,7 +102,7 @@ func TestACancelThatCommitsDuringTheSweepArrivesBeforeTheFenceLifts(t *testing.T
 	s := newSweeper(r.db)
 	s.recovery.begin(must(r.db.owedRecovery(t.Context())))
 	must(s.sweep(t.Context()))
-	running.commit(broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}}).settle()
+	running.commit(model.Effect{Kind: model.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}}).settle()
 	r.check(s.endRecovery(t.Context()))
 	r.wantCancelled("order")
 }
@@ -146,7 +147,7 @@ func newBlindRig(t *testing.T) (r *rig, sighted *redisbroker.Broker) {
 func TestWithoutINFOACancelAfterAReconnectHidesNoCommit(t *testing.T) {
 	tier.Slow(t)
 	r, _ := newBlindRig(t)
-	r.check(must(r.b.OpenReader(t.Context(), "work", broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true})).Close(t.Context()))
+	r.check(must(r.b.OpenReader(t.Context(), "work", model.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true})).Close(t.Context()))
 	started := r.start("a", "one")
 	written := r.redis.Written(t)
 	running := r.receive(1).claim()
@@ -155,7 +156,7 @@ func TestWithoutINFOACancelAfterAReconnectHidesNoCommit(t *testing.T) {
 	if job := must(r.b.CancelJob(t.Context(), "work", "a", "")); !job.Cancelling {
 		t.Errorf("a job whose attempt can still commit is %s", job.Status)
 	}
-	running.commit(broker.Effect{Kind: broker.EffectJobResult, Queue: "work", Value: []byte("one")})
+	running.commit(model.Effect{Kind: model.EffectJobResult, Queue: "work", Value: []byte("one")})
 	r.sweep()
 	r.wantJob("a", started.UID, "completed one")
 	r.wantLogged("one")
@@ -174,7 +175,7 @@ func TestWithoutINFOAHostRaisesTheFenceWhenItReconnects(t *testing.T) {
 	r.send("", "refund")
 	written := r.redis.Written(t)
 	r.queue = "in"
-	r.receive(1).claim().commit(broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}}).settle()
+	r.receive(1).claim().commit(model.Effect{Kind: model.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "order"}}).settle()
 	r.wantHolds("db in,work")
 
 	r.loseWrites(written)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/tier"
 )
@@ -16,7 +16,7 @@ type leavesReceipts struct {
 	tries int
 }
 
-func (b *leavesReceipts) ApplyReceipt(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
+func (b *leavesReceipts) ApplyReceipt(ctx context.Context, queue string, r *model.DatabaseReceipt) (bool, error) {
 	if b.tries++; b.tries <= 2 {
 		return false, nil
 	}

@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
 
 func TestASignalThatALostCommitHadHeardBecomesNoDeadLetter(t *testing.T) {
 	tier.Slow(t)
-	signal := broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "paid", Message: broker.Outgoing{MessageID: "a"}}
+	signal := model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "paid", Message: broker.Outgoing{MessageID: "a"}}
 	sendWithDatabase := func(r *rig) {
 		r.queue = "in"
 		r.receive(1).claim().commit(signal).settle()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -22,8 +23,8 @@ func (r *rig) passHorizon() {
 
 func (r *rig) wantReceiptLost(id string) {
 	r.Helper()
-	r.receive(1).claim().wantSkipped(broker.VerdictDeadLetter).settle()
-	if job := r.wantJob(id, "", "failed"); job.Reason != broker.ReasonReceiptLost {
+	r.receive(1).claim().wantSkipped(model.VerdictDeadLetter).settle()
+	if job := r.wantJob(id, "", "failed"); job.Reason != model.ReasonReceiptLost {
 		r.Errorf("job %s has the reason %q", id, job.Reason)
 	}
 }
@@ -79,7 +80,7 @@ func TestAJobThatAnOlderReleaseHasSweptCompletes(t *testing.T) {
 			if result == "" {
 				r.actAsOlderRelease()
 			}
-			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 			r.wantJob("a", "", strings.TrimSpace("completed "+result))
 		})
 	}
@@ -93,10 +94,10 @@ func TestAJobWithoutAReceiptCompletesIfRedisLostNothing(t *testing.T) {
 	r.runJob().settle()
 	r.passHorizon()
 	r.start("a", "")
-	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit}).die()
+	r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictCommit}).die()
 	r.sql("DELETE FROM parley.pending")
 	r.actAsOlderRelease()
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.wantJob("a", "", "completed")
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/model/fence"
 )
 
@@ -84,7 +85,7 @@ func (in *Inbox) forgetStatements() { in.tenant.Store(in.db.tenants.Add(1)) }
 // attempt's result.
 func (in *Inbox) connect(ctx context.Context, inv *host.Invocation) (*pgxpool.Conn, host.Result) {
 	if !in.db.shares.take(ctx, in.share, inv.Draining) {
-		return nil, host.Result{Settlement: broker.Settlement{Verdict: broker.VerdictRelease, Refund: true}}
+		return nil, host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease, Refund: true}}
 	}
 	connecting, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
@@ -171,7 +172,7 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 			result.Fault = fmt.Errorf("%w: %w", host.ErrNoAnswer, err)
 			fallthrough
 		case err != nil || !holds:
-			result.Settlement.Verdict = broker.VerdictRelease
+			result.Settlement.Verdict = model.VerdictRelease
 			return result, false
 		case !applied:
 			return in.awaitSweep(tx.unit), false
@@ -181,7 +182,7 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 		in.db.hurrySweep() // the host that handled them may have died before it applied their receipt
 	}
 	if len(tx.fresh) > 0 && reader != "" && reachedLimit(tx.unit) {
-		result.Settlement = broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
+		result.Settlement = model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHostCrash, FailText: "its last attempt did not commit", Pause: -1}
 		return result, false
 	}
 	switch lost, err := in.isBehindDatabase(ctx, tx); {
@@ -191,14 +192,14 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 		result.Settlement = lostReceipt(&tx.unit.Messages[0])
 		return result, false
 	}
-	result.Settlement = broker.Settlement{Verdict: broker.VerdictCommit, Effects: tx.repeatedFates}
+	result.Settlement = model.Settlement{Verdict: model.VerdictCommit, Effects: tx.repeatedFates}
 	return result, len(tx.fresh) > 0
 }
 
 // awaitSweep postpones a unit whose receipts Redis lacks. Applying them does not end its backoff, so that is capped.
-func (in *Inbox) awaitSweep(unit *broker.Unit) host.Result {
+func (in *Inbox) awaitSweep(unit *model.Unit) host.Result {
 	in.db.hurrySweep()
-	s := broker.Settlement{Unit: unit}
+	s := model.Settlement{Unit: unit}
 	postpone(&s, "database "+in.db.opt.Name+": waiting for the effects of an earlier commit")
 	s.Pause = min(s.PostponePause(rand.Float64()), longestSweepInterval)
 	return host.Result{Settlement: s}
@@ -220,7 +221,7 @@ func (in *Inbox) isBehindDatabase(ctx context.Context, tx *transaction) (bool, e
 
 // lostReceipt parks a job whose commit the database has but Redis has lost. A plain job would complete without its
 // sends and result. A workflow's next messages would be new to the inbox, and repeat their steps.
-func lostReceipt(m *broker.Message) broker.Settlement {
+func lostReceipt(m *broker.Message) model.Settlement {
 	cause := "Redis went back further than the database's horizon, and this job has committed since"
 	remedy := "delete its dead letter, or retry it to repeat the steps that its journal lacks"
 	if m.Journal == nil {
@@ -228,13 +229,13 @@ func lostReceipt(m *broker.Message) broker.Settlement {
 		remedy = "repeat those of its sends that are missing, and delete its dead letter"
 	}
 	text := cause + "; check its work in the database, and then " + remedy
-	return broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: broker.ReasonReceiptLost, Description: text}
+	return model.Settlement{Verdict: model.VerdictDeadLetter, Reason: model.ReasonReceiptLost, Description: text}
 }
 
 // reachedLimit reports whether a crash has used up the attempts of the unit's message. Such a message is delivered alone.
-func reachedLimit(unit *broker.Unit) bool {
+func reachedLimit(unit *model.Unit) bool {
 	m := &unit.Messages[0]
-	mark, marked := m.Properties[broker.PropertyLimitReached]
+	mark, marked := m.Properties[model.PropertyLimitReached]
 	return marked && m.DeliveryCount > 0 && mark == strconv.FormatInt(m.SequenceNumber, 10)
 }
 
@@ -281,7 +282,7 @@ func turnOf(m *broker.Message) int64 {
 
 // forwardedAt returns when m last became a dead letter that was forwarded, in Unix milliseconds, or 0.
 func forwardedAt(m *broker.Message) int64 {
-	text, forwarded := m.Properties[broker.PropertyDeadLetterTime]
+	text, forwarded := m.Properties[model.PropertyDeadLetterTime]
 	if !forwarded {
 		return 0
 	}
@@ -294,7 +295,7 @@ func milliseconds(d time.Duration) int32 { return int32(min(d.Milliseconds(), 1<
 // unavailable is the result of an attempt that could not claim its messages. That is never their fault.
 func (in *Inbox) unavailable(attempt context.Context, err error) (result host.Result) {
 	if attempt.Err() != nil {
-		result.Settlement.Verdict = broker.VerdictRelease
+		result.Settlement.Verdict = model.VerdictRelease
 		return result
 	}
 	leaveStandby(in.db.attemptPool, err)
@@ -303,8 +304,8 @@ func (in *Inbox) unavailable(attempt context.Context, err error) (result host.Re
 	return result
 }
 
-func postpone(s *broker.Settlement, text string) {
-	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = broker.VerdictPostpone, broker.ReasonRemoteUnavailable, text, nil, 0
+func postpone(s *model.Settlement, text string) {
+	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = model.VerdictPostpone, model.ReasonRemoteUnavailable, text, nil, 0
 }
 
 // messageKey identifies a message in the inbox. pgx sends it as a uuid.
@@ -328,7 +329,7 @@ func scopeOf(queue, name string) int64 {
 
 // scopesOf returns the unit's group and each of its conversations, which can move to another group while a receipt is pending.
 // They are sorted, so that claims cannot deadlock.
-func scopesOf(queue string, unit *broker.Unit) []int64 {
+func scopesOf(queue string, unit *model.Unit) []int64 {
 	scopes := []int64{}
 	if unit.Group == "" {
 		return scopes

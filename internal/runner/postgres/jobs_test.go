@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -32,7 +33,7 @@ func (r *rig) startWith(m broker.Outgoing) broker.Job {
 // runJob commits the next job with its body as the result.
 func (r *rig) runJob() *delivery {
 	d := r.receive(1).claim()
-	return d.commit(broker.Effect{Kind: broker.EffectJobResult, Queue: "work", Value: d.unit.Messages[0].Body})
+	return d.commit(model.Effect{Kind: model.EffectJobResult, Queue: "work", Value: d.unit.Messages[0].Body})
 }
 
 // step commits the next page of the next workflow, and logs name. Then the workflow waits, or ends with the outcome.
@@ -41,7 +42,7 @@ func (r *rig) step(name string, outcome broker.JobStatus) *delivery {
 	d := r.receive(1).claim()
 	must(d.query("INSERT INTO log (body) VALUES ($1)", name))
 	m := &d.unit.Messages[0]
-	c := &broker.JournalCommit{Page: []byte(name), Pages: 1, Digest: "v1", Outcome: outcome, Result: []byte(name), WaitsFor: name}
+	c := &model.JournalCommit{Page: []byte(name), Pages: 1, Digest: "v1", Outcome: outcome, Result: []byte(name), WaitsFor: name}
 	if m.Journal != nil {
 		c.Pages, c.Heeded = m.Journal.Pages+1, m.Journal.Cancel
 		c.Read = must(r.b.ReadJournal(r.Context(), r.queue, m.JobUID, 0, true)).Mail
@@ -49,7 +50,7 @@ func (r *rig) step(name string, outcome broker.JobStatus) *delivery {
 	if strings.HasSuffix(name, "...") {
 		c.Wake = time.UnixMilli(1)
 	}
-	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{{Kind: broker.EffectJournal, Journal: c}}})
+	return d.end(model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectJournal, Journal: c}}})
 }
 
 func (r *rig) signal(id string) {
@@ -113,7 +114,7 @@ func TestALostJobGetsItsResultBackUnderItsOldUID(t *testing.T) {
 	started := r.start("a", "one")
 	r.runJob().settle()
 	r.start("quiet", "")
-	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Ran: &broker.Ran{Digest: strings.Repeat("ab", 32)}}).settle()
+	r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictCommit, Ran: &model.Ran{Digest: strings.Repeat("ab", 32)}}).settle()
 	r.recoverFrom(written, func() { r.start("takes the number", "two") })
 	r.wantJob("a", started.UID, "completed one")
 	if version := r.wantJob("quiet", "", "completed").EndedBy; version != "abababababab" {
@@ -134,12 +135,12 @@ func TestAReceiptEndsItsJobWhereverItWaits(t *testing.T) {
 		},
 		"in backoff": func(r *rig) func() {
 			r.start("a", "one")
-			r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError, Pause: time.Millisecond}).settle()
+			r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, Pause: time.Millisecond}).settle()
 			return func() {}
 		},
 		"dead-lettered": func(r *rig) func() {
 			r.start("a", "one")
-			r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Bad"}).settle()
+			r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Bad"}).settle()
 			return func() { must(r.b.RetryJob(r.Context(), "work", "a", "")) }
 		},
 		"before a debounce": func(r *rig) func() {
@@ -198,7 +199,7 @@ func TestAWokenWorkflowGoesOnAfterTheLoss(t *testing.T) {
 			if job := r.wantJob("a", "", "queued"); job.Cancelling != (name == "cancelled") {
 				t.Errorf("the job is %+v", job)
 			}
-			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 			r.step("two", broker.JobCompleted).settle()
 			r.wantJob("a", "", "completed two")
 			r.wantLogged("wait one... two")
@@ -238,7 +239,7 @@ func TestARetryThatBeatsTheSweepJoinsTheLostWorkflow(t *testing.T) {
 	var retry broker.Job
 	r.recoverFrom(written, func() {
 		retry = r.start("a", "")
-		r.receive(1).claim().wantSkipped(broker.VerdictPostpone).settle()
+		r.receive(1).claim().wantSkipped(model.VerdictPostpone).settle()
 	})
 	r.step("ship", broker.JobCompleted).die() // so a sweep applies this one too
 	r.sweep()
@@ -294,8 +295,8 @@ func TestAStartThatComesAgainRunsNoJobTwice(t *testing.T) {
 	sendWithoutDatabase := func() {
 		r.queue = "in"
 		d := r.receive(1)
-		start := broker.Effect{Kind: broker.EffectSendTo, Queue: "work", UID: "the same uid", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
-		d.result.Settlement = broker.Settlement{Unit: d.unit, Verdict: broker.VerdictCommit, Effects: []broker.Effect{start}}
+		start := model.Effect{Kind: model.EffectSendTo, Queue: "work", UID: "the same uid", Message: broker.Outgoing{MessageID: "a", Body: []byte("one")}}
+		d.result.Settlement = model.Settlement{Unit: d.unit, Verdict: model.VerdictCommit, Effects: []model.Effect{start}}
 		d.settle()
 		r.queue = "work"
 	}
@@ -391,7 +392,7 @@ func TestARetryWithAnIdempotencyKeyRunsOnceAfterTheLoss(t *testing.T) {
 
 // awaitPeriodOfKeys avoids the last minute before the uids of idempotency keys change.
 func awaitPeriodOfKeys(t *testing.T) {
-	const period = broker.DefaultIdempotencyWindow / 2
+	const period = model.DefaultIdempotencyWindow / 2
 	redistest.Eventually(t, "the next period", func() bool { return time.Duration(time.Now().UnixNano())%period < period-50*time.Second })
 }
 
@@ -408,15 +409,15 @@ func TestAWorkflowThatIsBehindTheDatabaseIsParked(t *testing.T) {
 	r.sql("DELETE FROM parley.pending") // as after the horizon
 	r.recoverFrom(written, func() { r.signal("half-run") })
 	for range 2 {
-		r.receive(1).claim().wantSkipped(broker.VerdictDeadLetter).settle()
+		r.receive(1).claim().wantSkipped(model.VerdictDeadLetter).settle()
 	}
 	for _, id := range []string{"half-run", "queued"} {
-		if job := r.wantJob(id, "", "failed"); job.Reason != broker.ReasonReceiptLost {
+		if job := r.wantJob(id, "", "failed"); job.Reason != model.ReasonReceiptLost {
 			t.Errorf("job %s has the reason %q", id, job.Reason)
 		}
 	}
 	must(r.b.RetryJob(t.Context(), "work", "half-run", ""))
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.step("again", broker.JobCompleted).settle()
 	r.wantLogged("reserve begin charge again")
 }
@@ -428,12 +429,12 @@ func TestACancelBeforeTheSweepHidesNoCommit(t *testing.T) {
 		t.Run("with "+before+" before the snapshot", func(t *testing.T) {
 			r := newJobRig(t, "")
 			if before == "an idle reader" {
-				options := broker.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true}
+				options := model.ReaderOptions{Slots: 1, Limit: 1, Lease: time.Minute, Inbox: true}
 				r.check(must(r.b.OpenReader(t.Context(), "work", options)).Close(t.Context()))
 			}
 			started := r.start("a", "one")
 			if before == "a delivery" {
-				r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}).settle()
+				r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}).settle()
 			}
 			r.messages("work") // maintenance notes the server
 			written := r.redis.Written(t)
@@ -503,9 +504,9 @@ func TestACancelThatAnOlderReleaseEvictedPassesToTheRestoredWorkflow(t *testing.
 
 // requestChild commits a page of the next workflow, with a request to its child kid on the queue kids.
 func (r *rig) requestChild(what string, pages int) {
-	page := broker.Effect{Kind: broker.EffectJournal, Journal: &broker.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}
-	child := broker.Effect{Kind: broker.EffectChild, From: "work", Queue: "kids", Text: what, UID: "uid", Message: broker.Outgoing{MessageID: "kid"}}
-	r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: []broker.Effect{page, child}}).settle()
+	page := model.Effect{Kind: model.EffectJournal, Journal: &model.JournalCommit{Page: []byte(what), Pages: pages, Digest: "v1", Children: true}}
+	child := model.Effect{Kind: model.EffectChild, From: "work", Queue: "kids", Text: what, UID: "uid", Message: broker.Outgoing{MessageID: "kid"}}
+	r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{page, child}}).settle()
 }
 
 func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
@@ -513,17 +514,17 @@ func TestDeletingAParkedParentUndoesNoChildThatHadCompleted(t *testing.T) {
 	r := newJobRig(t, "")
 	r.apply("queues: [{name: kids, jobs: {}}]")
 	r.start("a", "")
-	r.requestChild(broker.ChildStart, 1)
+	r.requestChild(model.ChildStart, 1)
 	r.queue = "kids"
 	r.step("pack...", "").settle()
 	written := r.redis.Written(t)
 	r.step("ship", broker.JobCompleted).settle()
 	r.queue = "work"
-	r.requestChild(broker.ChildStart, 2)
+	r.requestChild(model.ChildStart, 2)
 	r.sql("DELETE FROM parley.pending") // as after the horizon
 	r.recoverFrom(written, func() { r.signal("a") })
 	for _, r.queue = range []string{"kids", "work"} {
-		r.receive(1).claim().wantSkipped(broker.VerdictDeadLetter).settle()
+		r.receive(1).claim().wantSkipped(model.VerdictDeadLetter).settle()
 	}
 	must(r.b.Purge(t.Context(), broker.FormatDeadLetterPath("work")))
 	r.wantNoMessage()
@@ -539,7 +540,7 @@ func TestATurnRecordsAnEmptyReceiptUnlessItIsLate(t *testing.T) {
 	r := newJobRig(t, "")
 	for _, id := range []string{"timely", "late"} {
 		r.start(id, "")
-		d := r.receive(1).claim().end(broker.Settlement{Verdict: broker.VerdictCommit})
+		d := r.receive(1).claim().end(model.Settlement{Verdict: model.VerdictCommit})
 		receipt := d.receipt()
 		if id == "late" {
 			receipt.Deadline = time.UnixMilli(1)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -48,7 +49,7 @@ func TestTheInboxDecidesBeforeALimit(t *testing.T) {
 			r.send("s", "b") // unlike a dialog's message, it is left to its redelivery
 			r.crash(true)
 			r.sweep()
-			r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+			r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 			if r.want("a b", "a b"); limitActed(r) {
 				t.Fatal("a committed message was reported as failed")
 			}
@@ -60,7 +61,7 @@ func TestTheInboxDecidesBeforeALimit(t *testing.T) {
 			if r.crash(false); limitActed(r) {
 				t.Fatal("the limit acted before the inbox was asked")
 			}
-			r.receive(1).claim().wantSkipped(broker.VerdictRollback).settle()
+			r.receive(1).claim().wantSkipped(model.VerdictRollback).settle()
 			m := append(r.messages(deadLetters), r.messages("in")...)[0]
 			if m.Dead != nil {
 				m.LastError, m.Attempts = m.Dead.LastError, m.Dead.Attempts

@@ -31,14 +31,14 @@ func (w *world) numbers(receipts uint8) (bits uint8) {
 }
 
 // giveNumber models a random number as one that no other receipt has.
-func (m *model) giveNumber(w *world, receipt int) {
+func (m *protocolModel) giveNumber(w *world, receipt int) {
 	if w.numberOf[receipt] = 1 << receipt; !m.has("random numbers") {
 		w.numberOf[receipt] = 1 << w.sequence
 		w.sequence++
 	}
 }
 
-func (m *model) edgeSteps(w *world, step stepper) {
+func (m *protocolModel) edgeSteps(w *world, step stepper) {
 	step(m.may("promotion") && w.promotions == 0, func(w *world) {
 		w.standby, w.promotions = modelDatabase{w.keys, w.sql, w.pending, w.sealed, w.sequence}, 1
 	})
@@ -64,7 +64,7 @@ func promote(w *world) {
 	}
 }
 
-func (m *model) rivalSteps(w *world, step stepper) {
+func (m *protocolModel) rivalSteps(w *world, step stepper) {
 	m.require(!w.takenOver || w.leaseLapsed, "two Redis servers at once")
 	step(!w.takenOver, func(w *world) { w.leaseLapsed, w.challenged, w.waitedLease = false, false, false }) // a renewal
 	step(!w.challenged, func(w *world) { w.challenged = true })

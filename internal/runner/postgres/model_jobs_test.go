@@ -81,7 +81,7 @@ type jobWorld struct {
 	cancelHeld      bool // Redis has had the cancel
 }
 
-type jobModel struct{ model }
+type jobModel struct{ protocolModel }
 
 func (m *jobModel) start(w *jobWorld, job jobName) {
 	record := &w.redis.jobs[idOf[job]]
@@ -309,7 +309,7 @@ func (m *jobModel) search() int {
 
 func TestTheModelOfJobsKeepsTheGuarantee(t *testing.T) {
 	for _, events := range []string{"client, retry", "client, outbox", "upstream", "client, cancel", "client, older release"} {
-		m := jobModel{model{events: events}}
+		m := jobModel{protocolModel{events: events}}
 		if states := m.search(); m.breach != "" || states < 1000 {
 			t.Errorf("%s: %q after %d states", events, m.breach, states)
 		}
@@ -330,7 +330,7 @@ func TestTheModelOfJobsNeedsEachRule(t *testing.T) {
 		{"a receipt ends its job", "client, outbox", "start lost"},
 		{"commit order", "client, outbox", "start lost"},
 	} {
-		m := jobModel{model{events: c.events, without: c.without}}
+		m := jobModel{protocolModel{events: c.events, without: c.without}}
 		if m.search(); !slices.Contains(strings.Split(c.want, "|"), m.breach) {
 			t.Errorf("without %q: got %q, want %q", c.without, m.breach, c.want)
 		}

@@ -83,23 +83,23 @@ func (w world) withHostsSwapped() world {
 }
 
 // model searches all interleavings. events are what may happen besides crashes, and without is the rule that is switched off.
-type model struct {
+type protocolModel struct {
 	events, without string
 	seen            map[world]bool
 	open            []world
 	breach          string
 }
 
-func (m *model) may(event string) bool { return strings.Contains(m.events, event) }
-func (m *model) has(rule string) bool  { return m.without != rule }
+func (m *protocolModel) may(event string) bool { return strings.Contains(m.events, event) }
+func (m *protocolModel) has(rule string) bool  { return m.without != rule }
 
-func (m *model) require(holds bool, breach string) {
+func (m *protocolModel) require(holds bool, breach string) {
 	if !holds && m.breach == "" {
 		m.breach = breach
 	}
 }
 
-func (m *model) search() {
+func (m *protocolModel) search() {
 	m.seen, m.open = map[world]bool{}, []world{{sqlAllowed: [2]uint8{1, 1}}}
 	for len(m.open) > 0 && m.breach == "" {
 		w := m.open[0]
@@ -123,7 +123,7 @@ func (m *model) search() {
 
 type stepper func(possible bool, change func(*world))
 
-func (m *model) keyOf(message int, resubmits uint8) int {
+func (m *protocolModel) keyOf(message int, resubmits uint8) int {
 	switch m.without {
 	case "key: sequence number":
 		return message + 2*int(resubmits)
@@ -142,7 +142,7 @@ func eachMessage(bits uint8, do func(message int)) {
 }
 
 // inScope returns the pending receipts that are ordered with those of a group. The conversation is a scope of all of them.
-func (m *model) inScope(w *world, group uint8) (receipts uint8) {
+func (m *protocolModel) inScope(w *world, group uint8) (receipts uint8) {
 	for i, itsGroup := range w.groupOf {
 		if itsGroup == group || m.has("conversation scope") {
 			receipts |= w.pending & (1 << i)
@@ -151,7 +151,7 @@ func (m *model) inScope(w *world, group uint8) (receipts uint8) {
 	return receipts
 }
 
-func (m *model) hostSteps(w *world, i uint8, step stepper) {
+func (m *protocolModel) hostSteps(w *world, i uint8, step stepper) {
 	h, other := &w.hosts[i], &w.hosts[1-i]
 	var ready uint8
 	eachMessage(3, func(message int) {
@@ -190,7 +190,7 @@ func (m *model) hostSteps(w *world, i uint8, step stepper) {
 	step(h.step != idle, func(w *world) { w.hosts[i] = modelHost{} }) // a crash, or a rollback
 }
 
-func (m *model) claim(w *world, h *modelHost) {
+func (m *protocolModel) claim(w *world, h *modelHost) {
 	eachMessage(h.unit, func(message int) {
 		switch key := w.keys[m.keyOf(message, h.resubmits[message])]; {
 		case !key.exists, key.fated && key.resubmits < h.resubmits[message]:
@@ -205,7 +205,7 @@ func (m *model) claim(w *world, h *modelHost) {
 	h.step, h.call.earlier = claimed, m.inScope(w, h.group)
 }
 
-func (m *model) commit(w *world, h *modelHost, fated uint8) {
+func (m *protocolModel) commit(w *world, h *modelHost, fated uint8) {
 	eachMessage(h.fresh, func(message int) {
 		w.sql[message]++
 		m.require(w.sql[message] <= w.sqlAllowed[message], "SQL twice")
@@ -224,7 +224,7 @@ func (m *model) commit(w *world, h *modelHost, fated uint8) {
 	w.mustDie, w.sqlAllowed[0] = w.mustDie&^h.fresh|fated, w.sqlAllowed[0]+fated // a resubmit may run it again
 }
 
-func (m *model) turn(w *world, h *modelHost) {
+func (m *protocolModel) turn(w *world, h *modelHost) {
 	eachMessage(h.unit, func(message int) {
 		m.require(w.sql[message] > 0 || w.lost != 0, "consumed without SQL")
 		if w.redis.place[message] = gone; h.fated&(1<<message) != 0 {
@@ -237,7 +237,7 @@ func (m *model) turn(w *world, h *modelHost) {
 	w.redis.holder, w.redis.held = 0, 0
 }
 
-func (m *model) apply(w *world, c modelCall) {
+func (m *protocolModel) apply(w *world, c modelCall) {
 	r := &w.redis
 	switch {
 	case c.receipt == 0, m.has("apply once") && r.applied&w.numbers(c.receipt) != 0, m.has("deadline") && c.expired:
@@ -249,12 +249,12 @@ func (m *model) apply(w *world, c modelCall) {
 	}
 }
 
-func (m *model) read(w *world, number int) modelCall {
+func (m *protocolModel) read(w *world, number int) modelCall {
 	receipt := uint8(1) << number
 	return modelCall{receipt: receipt, earlier: m.inScope(w, w.groupOf[number]) & (receipt - 1)}
 }
 
-func (m *model) sweepSteps(w *world, step stepper) {
+func (m *protocolModel) sweepSteps(w *world, step stepper) {
 	for number := range modelReceipts {
 		receipt := uint8(1) << number
 		isPending, isApplied := w.pending&receipt != 0, w.redis.applied&w.numbers(receipt) != 0
@@ -279,7 +279,7 @@ func (m *model) sweepSteps(w *world, step stepper) {
 }
 
 // outsideSteps are what time, failures of Redis and operators do.
-func (m *model) outsideSteps(w *world, step stepper) {
+func (m *protocolModel) outsideSteps(w *world, step stepper) {
 	r, free := &w.redis, w.redis.holder == 0
 	step(!free, func(w *world) { w.redis.holder, w.redis.held = 0, 0 })
 	step(m.may("loss") && w.losses == 0, func(w *world) { w.snapshot, w.losses = w.redis, 1 })
@@ -295,7 +295,7 @@ func (m *model) outsideSteps(w *world, step stepper) {
 }
 
 // checkRecovery stops all hosts. A sweep alone must then complete every commit.
-func (m *model) checkRecovery(w world) {
+func (m *protocolModel) checkRecovery(w world) {
 	for number := range modelReceipts {
 		if w.pending&(1<<number) != 0 && w.redis.applied&w.numbers(1<<number) == 0 && m.has("sweep") {
 			m.apply(&w, m.read(&w, number))
@@ -311,7 +311,7 @@ func TestTheModelKeepsTheGuarantee(t *testing.T) {
 		searches = append(searches, "loss, move", "loss, fate", "promotion, recreate")
 	}
 	for _, events := range searches {
-		m := model{events: events}
+		m := protocolModel{events: events}
 		if m.search(); m.breach != "" || len(m.seen) < 1000 {
 			t.Errorf("%s: %q after %d states", events, m.breach, len(m.seen))
 		}
@@ -342,7 +342,7 @@ func TestTheModelNeedsEachRule(t *testing.T) {
 		{"one Redis", "second Redis", "two Redis servers at once"},
 		{"stop without the lease", "second Redis", "two Redis servers at once"},
 	} {
-		m := model{events: c.events, without: c.without}
+		m := protocolModel{events: c.events, without: c.without}
 		if m.search(); m.breach != c.want {
 			t.Errorf("without %q: got %q, want %q", c.without, m.breach, c.want)
 		}

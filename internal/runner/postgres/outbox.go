@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -91,16 +91,16 @@ func (p *relayPass) run(ctx context.Context) (again bool) {
 }
 
 // measureOutbox adds the outbox's lag and stuck rows to r.
-func (d *Database) measureOutbox(ctx context.Context, r *broker.DatabaseReport) error {
+func (d *Database) measureOutbox(ctx context.Context, r *model.DatabaseReport) error {
 	return d.eachQueue(ctx, nextQueueSQL, true, func(ctx context.Context, queue string) error {
 		var lagMS, stuck int64
 		var first []byte
-		err := d.pool.QueryRow(ctx, d.opt.schema.in("SELECT lag_ms, stuck, first_stuck FROM parley.outbox_state($1, $2)"), queue, broker.MaxStuckRows-len(r.Stuck)).Scan(&lagMS, &stuck, &first)
+		err := d.pool.QueryRow(ctx, d.opt.schema.in("SELECT lag_ms, stuck, first_stuck FROM parley.outbox_state($1, $2)"), queue, model.MaxStuckRows-len(r.Stuck)).Scan(&lagMS, &stuck, &first)
 		r.OutboxLag, r.StuckRows = max(r.OutboxLag, time.Duration(lagMS)*time.Millisecond), r.StuckRows+stuck
 		if err != nil || first == nil {
 			return err
 		}
-		var rows []broker.StuckRow
+		var rows []model.StuckRow
 		err = json.Unmarshal(first, &rows)
 		r.Stuck = append(r.Stuck, rows...)
 		return err

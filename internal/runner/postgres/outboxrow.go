@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 const outboxColumns = `token, held, place, n, id::text, coalesce(body_bytes, convert_to(body, 'UTF8'), ''), coalesce(message_id, ''), coalesce(message_type, ''),
@@ -41,10 +42,10 @@ func scanOutboxRow(from pgx.CollectableRow) (r outboxRow, err error) {
 }
 
 // effect returns the send of r. now is the broker's time.
-func (r *outboxRow) effect(queue string, now time.Time) (e broker.Effect, err error) {
+func (r *outboxRow) effect(queue string, now time.Time) (e model.Effect, err error) {
 	// The uid stays if the row is relayed again after a failover. The id alone would not do, because applications can repeat it.
 	uid := broker.DeriveUID(r.id, strconv.FormatInt(r.number, 10)+"@"+r.created)
-	e = broker.Effect{Kind: broker.EffectSendTo, Queue: queue, UID: uid, Message: r.message}
+	e = model.Effect{Kind: model.EffectSendTo, Queue: queue, UID: uid, Message: r.message}
 	m := &e.Message
 	m.MessageID = cmp.Or(m.MessageID, r.id)
 	if m.Delay, m.TTL, err = r.times(now); err != nil {
@@ -68,7 +69,7 @@ func (r *outboxRow) effect(queue string, now time.Time) (e broker.Effect, err er
 			return e, err
 		}
 	}
-	m.TruncateTraceContext()
+	model.TruncateTraceContext(m)
 	return e, nil
 }
 
@@ -97,7 +98,7 @@ func setProperty(m *broker.Outgoing, name string, value any) error {
 	if value == nil {
 		return nil
 	}
-	value, err := broker.PropertyFromJSON(value)
+	value, err := model.PropertyFromJSON(value)
 	if err != nil {
 		detail, _ := broker.Explain(err)
 		return broker.ErrPropertyValue.With("the property %.100q: %s", name, detail)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -21,7 +22,7 @@ func TestARedeliveryAfterTheCommitSkipsTheHandler(t *testing.T) {
 	r.send("", "a")
 	r.receive(1).claim().commit().die()
 	r.want("a", "")
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a", "a")
 	r.wantBodies("in", "")
@@ -33,7 +34,7 @@ func TestARollbackLeavesNoKey(t *testing.T) {
 	r.send("", "a")
 	d := r.receive(1).claim()
 	must(d.query("INSERT INTO log (body) VALUES ('undone')"))
-	d.end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}).settle()
+	d.end(model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}).settle()
 	r.receive(1).claim().commit().settle()
 	r.want("a", "a")
 }
@@ -46,7 +47,7 @@ func TestTheKeySurvivesANewSequenceNumber(t *testing.T) {
 	d.die()
 	r.check(r.b.DeadLetterMessage(t.Context(), "in", d.unit.Messages[0].SequenceNumber, "Manual", ""))
 	must(r.b.Resubmit(t.Context(), deadLetters, r.messages(deadLetters)[0].SequenceNumber))
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a", "a")
 }
@@ -74,7 +75,7 @@ func TestARegroupedUnitShowsOnlyItsNewMessages(t *testing.T) {
 	r.send("s", "a", "b", "c")
 	r.receive(1).claim().commit().die()
 	r.sweep()
-	r.receive(3).claim().commit(broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Unwanted"}).settle()
+	r.receive(3).claim().commit(model.Effect{Kind: model.EffectDeadLetter, Index: 1, Reason: "Unwanted"}).settle()
 	r.want("a b c", "a b c")
 	r.wantState("s", "abc")
 	r.wantBodies(deadLetters, "c")
@@ -97,7 +98,7 @@ func TestASuccessorWaitsForAZombie(t *testing.T) {
 	})
 	zombie.commit()
 	<-claimed
-	successor.wantSkipped(broker.VerdictPostpone).settle()
+	successor.wantSkipped(model.VerdictPostpone).settle()
 	r.sweep()
 	r.receive(1).claim().commit().settle()
 	r.want("a b", "a b")
@@ -111,7 +112,7 @@ func TestAHostThatLostItsGroupDoesNotRunOnItsOldState(t *testing.T) {
 	slow := r.receive(1)
 	slow.die()
 	r.check(r.b.SetSessionState(t.Context(), "in", "s", broker.GroupState{"seen": []byte("x")}))
-	slow.claim().wantSkipped(broker.VerdictRelease)
+	slow.claim().wantSkipped(model.VerdictRelease)
 	r.receive(1).claim().commit().settle()
 	r.wantState("s", "xa")
 }
@@ -127,7 +128,7 @@ func TestAMessageThatOvertakesMeetsThePendingReceipt(t *testing.T) {
 	if waiting := r.sweep(); waiting != 1 {
 		t.Fatal("the sweep changed the state of a group that a reader holds")
 	}
-	overtaking.claim().wantSkipped(broker.VerdictPostpone).settle()
+	overtaking.claim().wantSkipped(model.VerdictPostpone).settle()
 	r.sweep()
 	r.receive(1).claim().commit().settle()
 	r.wantState("s", "ab")
@@ -190,7 +191,7 @@ func TestLostEffectsComeBackInOrderWithTheirUIDs(t *testing.T) {
 		t.Fatal("a receipt was applied before the previous one of its session")
 	}
 	r.sweep()
-	r.receive(2).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(2).claim().wantSkipped(model.VerdictCommit).settle()
 	r.want("a b", "a b")
 	r.wantState("s", "ab")
 	if again := r.messages("out")[1].UID("out"); again != uid {
@@ -204,12 +205,12 @@ func TestAnUnansweredCommitIsNotRepeated(t *testing.T) {
 	r := newRig(t, func(o *Options, d pgtest.Database) { o.URL = d.Via(proxy.Addr()) })
 	r.send("", "a")
 	proxy.CutCommits(1)
-	r.receive(1).claim().commit().wantVerdict(broker.VerdictPostpone, "database db").settle()
+	r.receive(1).claim().commit().wantVerdict(model.VerdictPostpone, "database db").settle()
 	again := r.receive(1)
 	if n := again.unit.Messages[0].DeliveryCount; n != 0 {
 		t.Errorf("the outage counted %d deliveries", n)
 	}
-	again.claim().wantSkipped(broker.VerdictCommit).settle()
+	again.claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a", "a")
 }
@@ -227,10 +228,10 @@ func TestEffectsThatBecameImpossibleDoNotStopTheOthers(t *testing.T) {
 	d := r.receive(1).claim()
 	handle := d.unit.Messages[0].Conversation
 	d.commit(
-		broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("reply")}},
-		broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: time.Hour},
+		model.Effect{Kind: model.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("reply")}},
+		model.Effect{Kind: model.EffectTimer, Conversation: handle, After: time.Hour},
 	).die()
-	r.check(r.b.End(t.Context(), handle, broker.Ending{Cleanup: true}, time.Second))
+	r.check(r.b.End(t.Context(), handle, model.Ending{Cleanup: true}, time.Second))
 	if waiting := r.sweep(); waiting != 0 {
 		t.Fatal("the receipt was not applied")
 	}
@@ -250,7 +251,7 @@ func TestAReceiptLeavesNoStateOfAConversationThatIsGone(t *testing.T) {
 	r.dialog("a")
 	d := r.receive(1).claim()
 	d.commit().die()
-	r.check(r.b.End(t.Context(), d.unit.Messages[0].Conversation, broker.Ending{Cleanup: true}, time.Second))
+	r.check(r.b.End(t.Context(), d.unit.Messages[0].Conversation, model.Ending{Cleanup: true}, time.Second))
 	r.sweep()
 	r.want("a", "a")
 	if keys := must(r.redis.Client(t).Keys(t.Context(), "*:st:*").Result()); len(keys) > 0 || !r.hasEvent("effect_dropped") {
@@ -264,7 +265,7 @@ func TestACommittedReplyLeavesAQueueWithRetentionThatWasDisabledMeanwhile(t *tes
 	r.apply("queues: [{name: in, retention: on}]")
 	r.dialog("a")
 	d := r.receive(1).claim()
-	d.commit(broker.Effect{Kind: broker.EffectSend, Conversation: d.unit.Messages[0].Conversation, Message: broker.Outgoing{Body: []byte("reply")}})
+	d.commit(model.Effect{Kind: model.EffectSend, Conversation: d.unit.Messages[0].Conversation, Message: broker.Outgoing{Body: []byte("reply")}})
 	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueSendDisabled))
 	d.settle()
 	r.wantBodies("in/$Transfer/$DeadLetterQueue", "")
@@ -278,13 +279,13 @@ func TestAMovedConversationStillWaitsForItsReceipt(t *testing.T) {
 	initiator := r.dialog("a")
 	first := r.receive(1).claim()
 	handle := first.unit.Messages[0].Conversation
-	first.commit(broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("1")}}).die()
+	first.commit(model.Effect{Kind: model.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("1")}}).die()
 	r.check(r.b.DeadLetterMessage(t.Context(), "in", first.unit.Messages[0].SequenceNumber, "Manual", ""))
 	r.check(r.b.Move(t.Context(), handle, "3f0c6f0e-6a55-4d0c-9d3c-0a4a5b1c2d3e", time.Second))
 	must(r.b.SendOn(t.Context(), initiator.Handle, broker.Outgoing{Body: []byte("b")}))
-	r.receive(1).claim().wantSkipped(broker.VerdictPostpone).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictPostpone).settle()
 	r.sweep()
-	r.receive(1).claim().commit(broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("2")}}).settle()
+	r.receive(1).claim().commit(model.Effect{Kind: model.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("2")}}).settle()
 	r.wantBodies("home", "1 2")
 }
 
@@ -292,8 +293,8 @@ func TestAFateIsRepeatedAndAResubmitRunsAgain(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)
 	r.send("", "a")
-	r.receive(1).claim().commit(broker.Effect{Kind: broker.EffectDeadLetter, Reason: "Unwanted", Text: "nul \x00 inside"}).die()
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().commit(model.Effect{Kind: model.EffectDeadLetter, Reason: "Unwanted", Text: "nul \x00 inside"}).die()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	dead := r.messages(deadLetters)
 	if len(dead) != 1 || dead[0].Dead.Reason != "Unwanted" {
@@ -301,7 +302,7 @@ func TestAFateIsRepeatedAndAResubmitRunsAgain(t *testing.T) {
 	}
 	must(r.b.Resubmit(t.Context(), deadLetters, dead[0].SequenceNumber))
 	r.receive(1).claim().commit().die()
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	r.sweep()
 	r.want("a a", "a a")
 	r.wantBodies(deadLetters, "")
@@ -331,7 +332,7 @@ func TestAKeyOutlivesItsRetentionWhileItsMessageExists(t *testing.T) {
 			t.Fatal("the key was deleted")
 		}
 	}
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	redistest.Eventually(t, "the key to be deleted", func() bool { return keysAfterCleanup() == "0" })
 }
 
@@ -344,7 +345,7 @@ func TestAReceiptWaitsForAConversationThatArrivesAgain(t *testing.T) {
 	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueActive))
 	d := r.receive(1).claim()
 	reply := broker.Outgoing{Body: []byte("reply")}
-	d.commit(broker.Effect{Kind: broker.EffectSend, Conversation: d.unit.Messages[0].Conversation, Message: reply}).settle()
+	d.commit(model.Effect{Kind: model.EffectSend, Conversation: d.unit.Messages[0].Conversation, Message: reply}).settle()
 	r.loseWrites(inTransit)
 	if waiting := r.sweep(); waiting != 1 {
 		t.Fatal("the receipt was applied without its conversation")
@@ -389,10 +390,10 @@ func TestTheEffectsOfAConversationThatArrivesAfterTheHorizonCanBeResubmitted(t *
 	d := r.receive(1).claim()
 	handle := d.unit.Messages[0].Conversation
 	d.commit(
-		broker.Effect{Kind: broker.EffectPutState, Key: "draft", Value: []byte("x")},
-		broker.Effect{Kind: broker.EffectDeleteState, Key: "draft"},
-		broker.Effect{Kind: broker.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("reply")}},
-		broker.Effect{Kind: broker.EffectTimer, Conversation: handle, After: time.Second},
+		model.Effect{Kind: model.EffectPutState, Key: "draft", Value: []byte("x")},
+		model.Effect{Kind: model.EffectDeleteState, Key: "draft"},
+		model.Effect{Kind: model.EffectSend, Conversation: handle, Message: broker.Outgoing{Body: []byte("reply")}},
+		model.Effect{Kind: model.EffectTimer, Conversation: handle, After: time.Second},
 	).settle()
 	r.loseWrites(inTransit)
 	r.db.opt.Horizon = time.Second
@@ -410,7 +411,7 @@ func TestTheEffectsOfAConversationThatArrivesAfterTheHorizonCanBeResubmitted(t *
 	}
 
 	r.check(r.b.SetStatus(t.Context(), "in", broker.QueueActive))
-	r.receive(1).claim().wantSkipped(broker.VerdictCommit).settle()
+	r.receive(1).claim().wantSkipped(model.VerdictCommit).settle()
 	for _, m := range letters {
 		must(r.b.Resubmit(t.Context(), transferDeadLetters, m.SequenceNumber))
 	}
@@ -429,7 +430,7 @@ func TestTheBackoffOfAUnitThatAwaitsAReceiptIsCapped(t *testing.T) {
 	r.send("s", "a")
 	r.receive(1).claim().commit().die()
 	for range 8 {
-		d := r.receive(1).claim().wantVerdict(broker.VerdictPostpone, "an earlier commit")
+		d := r.receive(1).claim().wantVerdict(model.VerdictPostpone, "an earlier commit")
 		if pause := d.result.Settlement.PostponePause(0); pause > 10*time.Second {
 			t.Fatalf("it would wait for %v, although the next sweep applies the receipt", pause)
 		}

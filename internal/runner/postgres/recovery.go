@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // fenceCheckInterval is how soon a host notices that Redis has changed. The scripts notice it at once.
 const fenceCheckInterval = 500 * time.Millisecond
 
 // owedRecovery returns nil unless queues wait for a sweep of this database.
-func (d *Database) owedRecovery(ctx context.Context) (broker.Recovery, error) {
+func (d *Database) owedRecovery(ctx context.Context) (model.Recovery, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return d.broker.RecoveryOf(ctx, d.fenceRole())
@@ -31,7 +32,7 @@ func (d *Database) watchFence(ctx context.Context) {
 // recoverySweep is the state of a sweep that lifts the fence. It keeps the order of the commits, since a later receipt may start the id of a
 // job that an earlier one ends.
 type recoverySweep struct {
-	broker.Recovery
+	model.Recovery
 	// isHeld means that a receipt could not be applied for a transient reason, so no later one may be. A receipt that Redis rejects blocks nothing.
 	isHeld bool
 	// lastOwed is the ordinal of the last receipt that the first try saw. Later ones belong to running attempts, which hold their locks
@@ -40,7 +41,7 @@ type recoverySweep struct {
 }
 
 // begin starts a try at the recovery that is owed, which may be nil.
-func (rs *recoverySweep) begin(owed broker.Recovery) {
+func (rs *recoverySweep) begin(owed model.Recovery) {
 	rs.Recovery, rs.isHeld = owed, false
 	if owed == nil {
 		rs.lastOwed = 0
@@ -54,7 +55,7 @@ func (rs *recoverySweep) holdOn(err error) error {
 }
 
 // apply applies the first of some receipts and perhaps more, and returns how many. ordinal is that of the first.
-func (rs *recoverySweep) apply(ctx context.Context, receipts []broker.QueueReceipt, ordinal int64) (int, error) {
+func (rs *recoverySweep) apply(ctx context.Context, receipts []model.QueueReceipt, ordinal int64) (int, error) {
 	if rs.isHeld {
 		return 0, nil
 	}

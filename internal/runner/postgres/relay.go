@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // The bounds of one batch, which is one script call in Redis.
@@ -75,7 +76,7 @@ func (d *Database) catchUp(ctx context.Context, queue string) (bool, error) {
 	return applied, err
 }
 
-func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (r broker.DatabaseReceipt, batch checkedRows, err error) {
+func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (r model.DatabaseReceipt, batch checkedRows, err error) {
 	conn, err := d.pool.Acquire(ctx)
 	if err != nil {
 		return r, batch, err
@@ -107,7 +108,7 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 			return r, batch, err
 		}
 		if fits, err := d.stillFits(ctx, queue, &r, batch.quotaBytes); !fits {
-			return broker.DatabaseReceipt{}, checkedRows{}, err
+			return model.DatabaseReceipt{}, checkedRows{}, err
 		}
 		commit = pgx.Batch{}
 	}
@@ -118,7 +119,7 @@ func (d *Database) commitBatch(ctx context.Context, queue string, marked bool) (
 
 // stillFits reports whether a queue has room for an uncommitted batch. A relay gives up the lock at its commit and applies its receipt
 // afterwards, so the room that check saw may have been promised to the batch before.
-func (d *Database) stillFits(ctx context.Context, queue string, r *broker.DatabaseReceipt, bytes int64) (bool, error) {
+func (d *Database) stillFits(ctx context.Context, queue string, r *model.DatabaseReceipt, bytes int64) (bool, error) {
 	if len(r.After) > 0 {
 		applied, err := d.broker.AppliedAt(ctx, queue, r.Source, r.After)
 		if err != nil || slices.ContainsFunc(applied, time.Time.IsZero) {
@@ -145,7 +146,7 @@ func (d *Database) takeRows(ctx context.Context, conn *pgxpool.Conn, queue strin
 // checkedRows are the rows of a batch, sorted into those to send and those that stay.
 type checkedRows struct {
 	sent    []pgtype.TID
-	effects []broker.Effect
+	effects []model.Effect
 	staying []pgtype.TID
 	errors  []*string // why the broker would reject each; nil if it only waits for an earlier row of its session
 
@@ -177,7 +178,7 @@ func (d *Database) check(ctx context.Context, queue string, rows []outboxRow) (b
 			err = broker.ErrQuota.With("queue %q is full", queue)
 		}
 		switch {
-		case broker.Unanswered(err):
+		case model.Unanswered(err):
 			return batch, err
 		case err != nil:
 			batch.staying, batch.errors = append(batch.staying, row.place), append(batch.errors, new(storableText(err)))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -99,14 +100,14 @@ func TestOutboxRowsWaitForAFullTopic(t *testing.T) {
 	}
 	arrived := 0
 	for idle := 0; arrived < rows && idle < 10; idle++ {
-		for _, d := range must(r.b.Receive(t.Context(), subscription, broker.ReceiveOptions{Max: 1, Top: 16})) {
+		for _, d := range must(r.b.Receive(t.Context(), subscription, model.ReceiveOptions{Max: 1, Top: 16})) {
 			for _, m := range d.Unit.Messages {
 				arrived, idle = arrived+1, 0
 				if m.MessageID != strconv.Itoa(arrived) {
 					t.Fatalf("row %s arrived as number %d", m.MessageID, arrived)
 				}
 			}
-			must(r.b.Settle(t.Context(), subscription, d.Token, broker.Settlement{Unit: d.Unit}))
+			must(r.b.Settle(t.Context(), subscription, d.Token, model.Settlement{Unit: d.Unit}))
 		}
 		r.sql("UPDATE parley.outbox SET retry_at = now() WHERE retry_at IS NOT NULL")
 		r.relayAll()
@@ -171,7 +172,7 @@ func TestARowIsStoredCompressed(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t)
 	out := broker.DefaultQueue("out", false)
-	out.Compression = broker.CompressionZstd
+	out.Compression = model.CompressionZstd
 	must(r.b.Apply(t.Context(), broker.Definitions{Queues: []broker.QueueSettings{out}}, false))
 	body := strings.Repeat("an order line,", 1000)
 	r.sql("INSERT INTO parley.outbox (queue, body) VALUES ('out', '" + body + "')")
@@ -180,7 +181,7 @@ func TestARowIsStoredCompressed(t *testing.T) {
 	if stored := redistest.Dump(t, r.redis.Client(t), "*"); strings.Contains(stored, body) || !strings.Contains(stored, "parley.size,zstd=14000") {
 		t.Errorf("Redis holds the body uncompressed")
 	}
-	if got := must(r.b.Receive(t.Context(), "out", broker.ReceiveOptions{})); len(got) != 1 || string(got[0].Unit.Messages[0].Body) != body {
+	if got := must(r.b.Receive(t.Context(), "out", model.ReceiveOptions{})); len(got) != 1 || string(got[0].Unit.Messages[0].Body) != body {
 		t.Errorf("received %d messages, or another body", len(got))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker"
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -76,7 +77,7 @@ func (r *rig) apply(yaml string) {
 }
 
 // report makes one sweep, and returns what operators see afterwards.
-func (r *rig) report() broker.DatabaseReport {
+func (r *rig) report() model.DatabaseReport {
 	r.Helper()
 	r.sql("DELETE FROM parley.sweepers")
 	_ = newSweeper(r.db).sweepIfDue(r.Context(), false) // the report has the error
@@ -110,8 +111,8 @@ func (r *rig) send(session string, bodies ...string) {
 // delivery is a unit that one host holds.
 type delivery struct {
 	*rig
-	reader broker.Reader
-	unit   *broker.Unit
+	reader model.Reader
+	unit   *model.Unit
 	tx     host.Transaction
 	result host.Result
 	ended  bool
@@ -123,11 +124,11 @@ func (r *rig) receive(top int) *delivery {
 	d := &delivery{rig: r}
 	redistest.Eventually(r, "a message", func() bool {
 		_, _ = r.b.Maintain(r.Context())
-		reader, err := r.b.OpenReader(r.Context(), r.queue, broker.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute, Inbox: true})
+		reader, err := r.b.OpenReader(r.Context(), r.queue, model.ReaderOptions{Slots: 1, Limit: 100, Lease: time.Minute, Inbox: true})
 		if err != nil { // Redis may be restarting
 			return false
 		}
-		reply := must(reader.Turn(r.Context(), broker.TurnRequest{Free: []int{0}, Empty: 1, Top: top, Batch: r.takesBatches}))
+		reply := must(reader.Turn(r.Context(), model.TurnRequest{Free: []int{0}, Empty: 1, Top: top, Batch: r.takesBatches}))
 		if len(reply.Units) == 0 {
 			r.check(reader.Close(r.Context()))
 			return false
@@ -144,7 +145,7 @@ func (d *delivery) claim() *delivery {
 	d.result.Settlement.Unit = d.unit
 	d.Cleanup(func() { // otherwise closing the pool would hang after a failure
 		if d.tx != nil && !d.ended {
-			d.end(broker.Settlement{Verdict: broker.VerdictRelease})
+			d.end(model.Settlement{Verdict: model.VerdictRelease})
 		}
 	})
 	return d
@@ -162,25 +163,25 @@ func (d *delivery) query(text string, params ...string) (*host.SQLResult, error)
 }
 
 // commit runs the usual handler and commits in PostgreSQL: it logs each message, sends it on to out, and appends it to the state.
-func (d *delivery) commit(more ...broker.Effect) *delivery {
+func (d *delivery) commit(more ...model.Effect) *delivery {
 	d.Helper()
 	if d.tx == nil {
 		d.Fatalf("the handler may not run: %+v", d.result.Settlement)
 	}
-	var effects []broker.Effect
+	var effects []model.Effect
 	state := string(d.unit.State["seen"])
 	for _, m := range d.tx.Unit().Messages {
 		must(d.query("INSERT INTO log (body) VALUES ($1)", string(m.Body)))
-		effects, state = append(effects, broker.Effect{Kind: broker.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}}), state+string(m.Body)
+		effects, state = append(effects, model.Effect{Kind: model.EffectSendTo, Queue: "out", Message: broker.Outgoing{Body: m.Body}}), state+string(m.Body)
 	}
 	if d.unit.Group != "" {
-		effects = append(effects, broker.Effect{Kind: broker.EffectPutState, Key: "seen", Value: []byte(state)})
+		effects = append(effects, model.Effect{Kind: model.EffectPutState, Key: "seen", Value: []byte(state)})
 	}
-	return d.end(broker.Settlement{Verdict: broker.VerdictCommit, Effects: append(effects, more...)})
+	return d.end(model.Settlement{Verdict: model.VerdictCommit, Effects: append(effects, more...)})
 }
 
 // end ends the transaction after a handler that asked for s.
-func (d *delivery) end(s broker.Settlement) *delivery {
+func (d *delivery) end(s model.Settlement) *delivery {
 	d.result, d.ended = host.Result{Settlement: s}, true
 	d.tx.Handled(&d.result)
 	d.tx.End(d.Context(), &d.result)
@@ -191,7 +192,7 @@ func (d *delivery) end(s broker.Settlement) *delivery {
 func (d *delivery) settle() {
 	d.Helper()
 	d.result.Settlement.Pause = min(d.result.Settlement.Pause, time.Millisecond)
-	reply := must(d.reader.Turn(d.Context(), broker.TurnRequest{Settle: []broker.Settlement{d.result.Settlement}, Top: 1}))
+	reply := must(d.reader.Turn(d.Context(), model.TurnRequest{Settle: []model.Settlement{d.result.Settlement}, Top: 1}))
 	d.check(reply.Results[0].Err)
 	d.die()
 }
@@ -199,16 +200,16 @@ func (d *delivery) settle() {
 // die gives the unit back, as the end of its lease would.
 func (d *delivery) die() { d.check(d.reader.Close(d.Context())) }
 
-func (d *delivery) wantSkipped(verdict broker.Verdict) *delivery {
+func (d *delivery) wantSkipped(verdict model.Verdict) *delivery {
 	d.Helper()
 	if d.tx != nil {
-		d.end(broker.Settlement{Verdict: broker.VerdictRelease})
+		d.end(model.Settlement{Verdict: model.VerdictRelease})
 		d.Fatal("the handler was allowed to run")
 	}
 	return d.wantVerdict(verdict, "")
 }
 
-func (d *delivery) wantVerdict(verdict broker.Verdict, text string) *delivery {
+func (d *delivery) wantVerdict(verdict model.Verdict, text string) *delivery {
 	d.Helper()
 	if s := &d.result.Settlement; s.Verdict != verdict || !strings.Contains(s.FailText, text) {
 		d.Fatalf("got verdict %d (%s), want %d (%s)", s.Verdict, s.FailText, verdict, text)
@@ -216,7 +217,7 @@ func (d *delivery) wantVerdict(verdict broker.Verdict, text string) *delivery {
 	return d
 }
 
-func (d *delivery) receipt() *broker.DatabaseReceipt {
+func (d *delivery) receipt() *model.DatabaseReceipt {
 	effects := d.result.Settlement.Effects
 	return effects[len(effects)-1].Receipt
 }

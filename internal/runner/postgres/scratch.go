@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Scratch is a transaction that is never committed, for testing a handler on a real database. It needs no schema and claims nothing.
@@ -49,10 +50,10 @@ func (s *Scratch) Query(ctx context.Context, statement *host.SQLStatement) (*hos
 // EndStep ends one attempt. If res is a commit, later attempts see its changes. It makes res a rollback if a host could not have committed.
 func (s *Scratch) EndStep(ctx context.Context, res *host.Result) error {
 	settlement := &res.Settlement
-	if settlement.Verdict == broker.VerdictCommit && s.conn.PgConn().TxStatus() != inTransaction {
+	if settlement.Verdict == model.VerdictCommit && s.conn.PgConn().TxStatus() != inTransaction {
 		rollBackFor(settlement, ignoredFailure(s.lastError))
 	}
-	if settlement.Verdict == broker.VerdictCommit {
+	if settlement.Verdict == model.VerdictCommit {
 		_, err := s.conn.Exec(ctx, "SAVEPOINT parley_check; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO parley_check; RELEASE parley_step; "+
 			"RESET ROLE; RESET ALL; SAVEPOINT parley_step") // all steps share one transaction, so SET LOCAL would reach the next
 		if _, rejected := errors.AsType[*pgconn.PgError](err); !rejected {

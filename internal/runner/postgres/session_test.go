@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -65,13 +65,13 @@ func TestNoSessionStateOutlivesAnAttempt(t *testing.T) {
 		var clean string
 		for _, c := range []struct {
 			last       string
-			asked, got broker.Verdict
+			asked, got model.Verdict
 		}{
-			{"SELECT 1", broker.VerdictCommit, broker.VerdictCommit},
-			{"SELECT 1", broker.VerdictRollback, broker.VerdictRollback},
-			{"SELECT 1/0", broker.VerdictCommit, broker.VerdictRollback},
-			{"INSERT INTO log (body) VALUES ('twice'), ('twice')", broker.VerdictCommit, broker.VerdictRollback},
-			{"SELECT 1", broker.VerdictRelease, broker.VerdictRelease},
+			{"SELECT 1", model.VerdictCommit, model.VerdictCommit},
+			{"SELECT 1", model.VerdictRollback, model.VerdictRollback},
+			{"SELECT 1/0", model.VerdictCommit, model.VerdictRollback},
+			{"INSERT INTO log (body) VALUES ('twice'), ('twice')", model.VerdictCommit, model.VerdictRollback},
+			{"SELECT 1", model.VerdictRelease, model.VerdictRelease},
 		} {
 			d := r.receive(1).claim()
 			if state := d.value(sessionState); clean == "" {
@@ -81,7 +81,7 @@ func TestNoSessionStateOutlivesAnAttempt(t *testing.T) {
 			}
 			_, _ = d.query("SELECT litter()")
 			_, _ = d.query(c.last)
-			d.end(broker.Settlement{Verdict: c.asked}).wantVerdict(c.got, "")
+			d.end(model.Settlement{Verdict: c.asked}).wantVerdict(c.got, "")
 		}
 	})
 }
@@ -94,7 +94,7 @@ func TestAHandlerCanSendUnderAnotherRole(t *testing.T) {
 	for _, statement := range []string{"SELECT set_config('role', '" + role + "', true)", "SET LOCAL ROLE " + role} {
 		d := r.receive(1).claim()
 		_, err := d.query(statement)
-		d.commit().wantVerdict(broker.VerdictCommit, "").settle()
+		d.commit().wantVerdict(model.VerdictCommit, "").settle()
 		r.check(err)
 	}
 	r.want("a b", "a b")
@@ -116,7 +116,7 @@ func TestAChangedColumnTypeCostsAtMostOneUncountedRetry(t *testing.T) {
 			for _, native := range []bool{false, true} {
 				table := "t_" + c.from + c.to + map[bool]string{true: "_native"}[native]
 				pgtest.Exec(r, r.pg.URL, "CREATE TABLE "+table+" (v "+c.from+")")
-				attempt := func(text string, value any) broker.Verdict {
+				attempt := func(text string, value any) model.Verdict {
 					var err error
 					d, insert := r.receive(1).claim(), "INSERT INTO "+table+" VALUES ($1)"
 					defer d.die()
@@ -125,17 +125,17 @@ func TestAChangedColumnTypeCostsAtMostOneUncountedRetry(t *testing.T) {
 					} else {
 						_, err = d.query(insert, text)
 					}
-					verdict := map[bool]broker.Verdict{true: broker.VerdictCommit, false: broker.VerdictDeadLetter}[err == nil]
+					verdict := map[bool]model.Verdict{true: model.VerdictCommit, false: model.VerdictDeadLetter}[err == nil]
 					defer r.sql("DELETE FROM parley.inbox")
-					return d.end(broker.Settlement{Verdict: verdict}).result.Settlement.Verdict
+					return d.end(model.Settlement{Verdict: verdict}).result.Settlement.Verdict
 				}
 				attempt(c.small, c.small)
 				r.sql("DELETE FROM " + table + "; ALTER TABLE " + table + " ALTER v TYPE " + c.to)
 				verdict := attempt(c.large, c.native)
-				if verdict == broker.VerdictPostpone {
+				if verdict == model.VerdictPostpone {
 					verdict = attempt(c.large, c.native)
 				}
-				if got := r.sql("SET DateStyle = ISO; TABLE " + table); verdict != broker.VerdictCommit || got != c.large {
+				if got := r.sql("SET DateStyle = ISO; TABLE " + table); verdict != model.VerdictCommit || got != c.large {
 					r.Errorf("%s: verdict %d, stored %q", table, verdict, got)
 				}
 			}
@@ -163,7 +163,7 @@ func TestConnectionsDoNotStayOnAStandby(t *testing.T) {
 	r := newRigOn(t, primary, func(o *Options, d pgtest.Database) { o.URL = d.Via(address.Addr()) })
 	address.LeadTo(primary.Standby(t))
 	r.send("", "a", "b")
-	r.receive(1).claim().wantSkipped(broker.VerdictPostpone).die()
+	r.receive(1).claim().wantSkipped(model.VerdictPostpone).die()
 	if Diagnose(t.Context(), r.db.opt.URL, "shop").Problem == nil {
 		t.Error("doctor accepts a standby")
 	}
@@ -178,7 +178,7 @@ func TestConnectionsDoNotStayOnAStandby(t *testing.T) {
 		redistest.Eventually(t, "the reload", func() bool { return pgtest.Exec(t, url, "SHOW default_transaction_read_only") == value })
 	}
 	setReadOnly("on")
-	r.receive(1).claim().wantSkipped(broker.VerdictPostpone).die()
+	r.receive(1).claim().wantSkipped(model.VerdictPostpone).die()
 	redistest.Eventually(t, "the connections to close", func() bool { return r.db.attemptPool.Stat().TotalConns() == 0 })
 }
 
@@ -195,7 +195,7 @@ func TestACrashBehindPgBouncerPostpones(t *testing.T) {
 		proxy.Disconnect()
 	}()
 	_, err := d.query("SELECT pg_sleep(50)")
-	if d.end(broker.Settlement{Verdict: broker.VerdictRollback}).wantVerdict(broker.VerdictPostpone, "08P01"); err == nil {
+	if d.end(model.Settlement{Verdict: model.VerdictRollback}).wantVerdict(model.VerdictPostpone, "08P01"); err == nil {
 		t.Error("the statement succeeded")
 	}
 }
@@ -208,7 +208,7 @@ func TestAStoppedStatementIsTracedAsCancelled(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	_, err := d.tx.Query(ctx, &host.SQLStatement{Text: "SELECT pg_sleep(50)", Span: 3})
-	if d.end(broker.Settlement{Verdict: broker.VerdictRollback}); err == nil || d.result.Statements[0].State != "57014" || d.result.Statements[0].Span != 3 {
+	if d.end(model.Settlement{Verdict: model.VerdictRollback}); err == nil || d.result.Statements[0].State != "57014" || d.result.Statements[0].Span != 3 {
 		t.Errorf("got %v and %+v", err, d.result.Statements)
 	}
 }
@@ -226,7 +226,7 @@ func TestACancelledStatementIsNoOutage(t *testing.T) {
 	if _, err := d.query("SELECT 1"); err == nil {
 		t.Error("the transaction is still open")
 	}
-	d.end(broker.Settlement{Verdict: broker.VerdictCommit}).wantVerdict(broker.VerdictRollback, "statement was cancelled")
+	d.end(model.Settlement{Verdict: model.VerdictCommit}).wantVerdict(model.VerdictRollback, "statement was cancelled")
 }
 
 func TestTheMessagesOwnErrorsCount(t *testing.T) {
@@ -243,7 +243,7 @@ func TestTheMessagesOwnErrorsCount(t *testing.T) {
 		for text := range strings.SplitSeq(statements, ";") {
 			_, _ = d.query(text)
 		}
-		if s := d.end(broker.Settlement{Verdict: broker.VerdictCommit}).result.Settlement; s.Verdict != broker.VerdictRollback || !strings.Contains(s.FailText, state) {
+		if s := d.end(model.Settlement{Verdict: model.VerdictCommit}).result.Settlement; s.Verdict != model.VerdictRollback || !strings.Contains(s.FailText, state) {
 			t.Errorf("%s: got verdict %d (%s)", state, s.Verdict, s.FailText)
 		}
 		d.die()

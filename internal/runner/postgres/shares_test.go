@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -126,7 +126,7 @@ func TestAFullServerIsReportedWithTheRemedy(t *testing.T) {
 		t.Error("connections are refused before an attempt has asked for one")
 	}
 	r.send("", "b")
-	if r.receive(1).claim().wantSkipped(broker.VerdictPostpone); !r.inbox.RefusedConnections() {
+	if r.receive(1).claim().wantSkipped(model.VerdictPostpone); !r.inbox.RefusedConnections() {
 		t.Error("the refusal is not reported")
 	}
 }
@@ -141,7 +141,7 @@ func TestWaitingForAConnectionCostsNothingAndBlocksNoMaintenance(t *testing.T) {
 	draining := make(chan struct{})
 	close(draining)
 	_, result := other.inbox.Begin(t.Context(), &host.Invocation{Queue: "in", Unit: waiter.unit, Draining: draining}, waiter.reader.Name())
-	if s := result.Settlement; s.Verdict != broker.VerdictRelease || !s.Refund || other.inbox.WaitingForConnection() {
+	if s := result.Settlement; s.Verdict != model.VerdictRelease || !s.Refund || other.inbox.WaitingForConnection() {
 		t.Fatalf("a draining host got %+v", s)
 	}
 
@@ -155,7 +155,7 @@ func TestWaitingForAConnectionCostsNothingAndBlocksNoMaintenance(t *testing.T) {
 		t.Error("the wrong plugin waits")
 	}
 	holder.commit().settle()
-	(<-claimed).commit().wantVerdict(broker.VerdictCommit, "").settle()
+	(<-claimed).commit().wantVerdict(model.VerdictCommit, "").settle()
 	if r.want("a b", "a b"); other.inbox.WaitingForConnection() {
 		t.Error("it still waits")
 	}
@@ -170,7 +170,7 @@ func TestNothingThatOnePluginSetsReachesAnother(t *testing.T) {
 	r.send("", numbered(20)...)
 	clean, drawn := "", map[string]bool{}
 	for _, last := range []string{"SELECT 1", "SELECT 1/0", "SELECT forget()"} {
-		for _, verdict := range []broker.Verdict{broker.VerdictCommit, broker.VerdictRollback} {
+		for _, verdict := range []model.Verdict{model.VerdictCommit, model.VerdictRollback} {
 			for range 2 { // the second attempt prepares its statements
 				d := r.receive(1).claim()
 				if clean == "" {
@@ -178,7 +178,7 @@ func TestNothingThatOnePluginSetsReachesAnother(t *testing.T) {
 				}
 				must(d.query("SELECT setseed(0.5), litter() AS private_text"))
 				_, _ = d.query(last)
-				d.end(broker.Settlement{Verdict: verdict})
+				d.end(model.Settlement{Verdict: verdict})
 			}
 			r.send("", "next")
 			d := other.receive(1).claim()
@@ -189,7 +189,7 @@ func TestNothingThatOnePluginSetsReachesAnother(t *testing.T) {
 				t.Errorf("after %s, another plugin sees its statement", last)
 			}
 			drawn[d.value("SELECT random()")] = true
-			d.commit().wantVerdict(broker.VerdictCommit, "").settle()
+			d.commit().wantVerdict(model.VerdictCommit, "").settle()
 		}
 	}
 	if len(drawn) != 6 {
@@ -216,7 +216,7 @@ func TestPluginsCanRunOneStatementOnDifferentTables(t *testing.T) {
 		d := plugins[kind].receive(1).claim()
 		must(d.query("SET LOCAL search_path = s_" + kind))
 		d.value("SELECT v FROM t WHERE v = $1", "1")
-		d.end(broker.Settlement{Verdict: broker.VerdictCommit}).wantVerdict(broker.VerdictCommit, "").settle()
+		d.end(model.Settlement{Verdict: model.VerdictCommit}).wantVerdict(model.VerdictCommit, "").settle()
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -15,8 +16,8 @@ func TestAReceiptSignalsAndCancelsOnce(t *testing.T) {
 	r.start("sender", "")
 	written := r.redis.Written(t)
 	d := r.receive(1).claim().commit(
-		broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "go", Message: broker.Outgoing{MessageID: "waiter"}},
-		broker.Effect{Kind: broker.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "later"}},
+		model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "go", Message: broker.Outgoing{MessageID: "waiter"}},
+		model.Effect{Kind: model.EffectCancelJob, Queue: "work", Message: broker.Outgoing{MessageID: "later"}},
 	)
 	d.settle()
 	r.recoverFrom(written, nil)

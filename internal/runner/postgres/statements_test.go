@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/tier"
 )
@@ -41,7 +42,7 @@ func TestAHandlerThatIgnoresAForbiddenStatementCommitsNothing(t *testing.T) {
 		if _, err := d.query(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
-		d.end(broker.Settlement{Verdict: broker.VerdictCommit}).wantVerdict(broker.VerdictRollback, want).die()
+		d.end(model.Settlement{Verdict: model.VerdictCommit}).wantVerdict(model.VerdictRollback, want).die()
 		if got := r.sql("SELECT (SELECT count(*) FROM log) + (SELECT count(*) FROM parley.inbox)"); got != "0" {
 			t.Fatalf("%s: %s rows were committed", text, got)
 		}
@@ -67,7 +68,7 @@ func TestADeferredConstraintIsAnOrdinaryRollback(t *testing.T) {
 	r := newRig(t)
 	r.sql("ALTER TABLE log ADD UNIQUE (body) DEFERRABLE INITIALLY DEFERRED; INSERT INTO log (body) VALUES ('a')")
 	r.send("", "a")
-	r.receive(1).claim().commit().wantVerdict(broker.VerdictRollback, "duplicate key").settle()
+	r.receive(1).claim().commit().wantVerdict(model.VerdictRollback, "duplicate key").settle()
 	r.sweep()
 	r.want("a", "")
 }
@@ -82,19 +83,19 @@ func TestADeadlockPostpones(t *testing.T) {
 	var attempts sync.WaitGroup
 	for i, d := range both {
 		attempts.Go(func() {
-			verdict := broker.VerdictCommit
+			verdict := model.VerdictCommit
 			if _, err := d.query("SELECT pg_advisory_xact_lock($1)", []string{"2", "1"}[i]); err != nil {
-				verdict = broker.VerdictRollback
+				verdict = model.VerdictRollback
 			}
-			d.end(broker.Settlement{Verdict: verdict, FailReason: broker.ReasonHandlerError})
+			d.end(model.Settlement{Verdict: verdict, FailReason: model.ReasonHandlerError})
 		})
 	}
 	attempts.Wait()
-	if both[0].result.Settlement.Verdict != broker.VerdictCommit {
+	if both[0].result.Settlement.Verdict != model.VerdictCommit {
 		both[0], both[1] = both[1], both[0]
 	}
-	both[0].wantVerdict(broker.VerdictCommit, "")
-	both[1].wantVerdict(broker.VerdictPostpone, "deadlock")
+	both[0].wantVerdict(model.VerdictCommit, "")
+	both[1].wantVerdict(model.VerdictPostpone, "deadlock")
 }
 
 func TestAnOutagePostponesAndHidesTheAddress(t *testing.T) {
@@ -108,8 +109,8 @@ func TestAnOutagePostponesAndHidesTheAddress(t *testing.T) {
 	if _, forHandler := errors.AsType[*host.SQLError](err); !forHandler || strings.Contains(err.Error(), "127.0.0.1") {
 		t.Errorf("the handler got %v", err)
 	}
-	d.end(broker.Settlement{Verdict: broker.VerdictRollback, FailReason: broker.ReasonHandlerError}).wantVerdict(broker.VerdictPostpone, "").die()
-	r.receive(1).claim().wantSkipped(broker.VerdictPostpone).die()
+	d.end(model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}).wantVerdict(model.VerdictPostpone, "").die()
+	r.receive(1).claim().wantSkipped(model.VerdictPostpone).die()
 	pgtest.Exec(t, owner, "ALTER ROLE "+r.pg.Name+" CONNECTION LIMIT -1")
 	r.receive(1).claim().commit().settle()
 	r.want("a", "a")
@@ -120,17 +121,17 @@ func TestAChangedTableDoesNotBreakPreparedStatements(t *testing.T) {
 	r := newRig(t)
 	r.send("", "a")
 	attempt := func() *delivery {
-		d, verdict := r.receive(1).claim(), broker.VerdictRelease
+		d, verdict := r.receive(1).claim(), model.VerdictRelease
 		if _, err := d.query("SELECT * FROM log"); err != nil {
-			verdict = broker.VerdictRollback
+			verdict = model.VerdictRollback
 		}
 		defer d.die()
-		return d.end(broker.Settlement{Verdict: verdict})
+		return d.end(model.Settlement{Verdict: verdict})
 	}
-	attempt().wantVerdict(broker.VerdictRelease, "")
+	attempt().wantVerdict(model.VerdictRelease, "")
 	r.sql("ALTER TABLE log ADD extra int")
-	attempt().wantVerdict(broker.VerdictPostpone, "cached plan")
-	attempt().wantVerdict(broker.VerdictRelease, "")
+	attempt().wantVerdict(model.VerdictPostpone, "cached plan")
+	attempt().wantVerdict(model.VerdictRelease, "")
 }
 
 func TestAHandlerCannotSpoilItsConnectionForLaterClaims(t *testing.T) {

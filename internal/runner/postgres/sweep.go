@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const (
@@ -97,7 +97,7 @@ func (s *sweeper) sweepIfDue(ctx context.Context, hurried bool) error {
 	if err == nil && !s.leads && !hurried {
 		return nil
 	}
-	report := broker.DatabaseReport{Name: s.opt.Name}
+	report := model.DatabaseReport{Name: s.opt.Name}
 	if err == nil {
 		var unchecked error
 		report.RewoundQueues, unchecked = s.checkWitnesses(ctx) // before the sweep replaces the witnesses

@@ -14,6 +14,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // transaction implements host.Transaction.
@@ -22,14 +23,14 @@ type transaction struct {
 	pooled      *pgxpool.Conn
 	source      string
 	path, queue string // the unit's path, which may be a sub-queue, and the queue that it belongs to
-	unit        *broker.Unit
+	unit        *model.Unit
 	keys        []messageKey // of each message of unit
 	scopes      []int64
 
 	token         []byte
-	earlier       []int64         // the latest receipts of its scopes
-	fresh         []int           // indexes of the messages that the handler gets
-	repeatedFates []broker.Effect // of messages that an earlier transaction handled
+	earlier       []int64        // the latest receipts of its scopes
+	fresh         []int          // indexes of the messages that the handler gets
+	repeatedFates []model.Effect // of messages that an earlier transaction handled
 
 	mu         sync.Mutex // guards the fields below: a native handler can outlive its attempt
 	closed     bool       // the handler may no longer use the connection
@@ -76,17 +77,17 @@ func (tx *transaction) skipHandled(handled map[string]*fate) {
 			tx.fresh = append(tx.fresh, i)
 		case f == nil:
 		case f.Retry != nil:
-			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectRetry, Index: i, Text: string(f.Description), After: *f.Retry})
+			tx.repeatedFates = append(tx.repeatedFates, model.Effect{Kind: model.EffectRetry, Index: i, Text: string(f.Description), After: *f.Retry})
 		case f.Deferred:
-			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectDefer, Index: i})
+			tx.repeatedFates = append(tx.repeatedFates, model.Effect{Kind: model.EffectDefer, Index: i})
 		default:
-			tx.repeatedFates = append(tx.repeatedFates, broker.Effect{Kind: broker.EffectDeadLetter, Index: i, Reason: string(f.Reason), Text: string(f.Description)})
+			tx.repeatedFates = append(tx.repeatedFates, model.Effect{Kind: model.EffectDeadLetter, Index: i, Reason: string(f.Reason), Text: string(f.Description)})
 		}
 	}
 }
 
 // Unit implements host.Transaction.
-func (tx *transaction) Unit() *broker.Unit {
+func (tx *transaction) Unit() *model.Unit {
 	if len(tx.fresh) == len(tx.unit.Messages) {
 		return tx.unit
 	}
@@ -105,23 +106,23 @@ func (tx *transaction) Handled(res *host.Result) {
 	s := &res.Settlement
 	tx.closed, s.Unit = true, tx.unit
 	tx.statements.report(res)
-	if s.Verdict == broker.VerdictCommit {
+	if s.Verdict == model.VerdictCommit {
 		if err := tx.whyNoCommit(); err != nil {
 			rollBackFor(s, err)
 		}
 	}
 	tx.stale = stalePlan(tx.outage) || !tx.inUse && typesChanged(tx.pooled.Conn(), tx.anyFailed)
 	switch {
-	case tx.stale && tx.fatal == nil && s.Verdict != broker.VerdictRelease: // whatever the handler did with the error
+	case tx.stale && tx.fatal == nil && s.Verdict != model.VerdictRelease: // whatever the handler did with the error
 		postpone(s, "database "+tx.inbox.db.opt.Name+": a table has changed under a cached plan")
-	case s.Verdict == broker.VerdictCommit:
+	case s.Verdict == model.VerdictCommit:
 		for i := range s.Effects {
 			if e := &s.Effects[i]; e.SettlesMessage() {
 				e.Index = tx.fresh[e.Index]
 			}
 		}
 		s.Effects = append(s.Effects, tx.repeatedFates...)
-	case s.Verdict == broker.VerdictRollback && tx.outage != nil && tx.fatal == nil && s.FailReason != broker.ReasonDeadlineExceeded:
+	case s.Verdict == model.VerdictRollback && tx.outage != nil && tx.fatal == nil && s.FailReason != model.ReasonDeadlineExceeded:
 		postpone(s, "database "+tx.inbox.db.opt.Name+": "+oneLine(tx.outage))
 	}
 }
@@ -149,8 +150,8 @@ const (
 	inTransaction = 'T' // in a transaction that has not failed
 )
 
-func rollBackFor(s *broker.Settlement, err error) {
-	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, oneLine(err), nil, -1
+func rollBackFor(s *model.Settlement, err error) {
+	s.Verdict, s.FailReason, s.FailText, s.Effects, s.Pause = model.VerdictRollback, model.ReasonHandlerError, oneLine(err), nil, -1
 }
 
 const (
@@ -165,16 +166,16 @@ const endTimeout = 20 * time.Second
 func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	defer tx.rollBack(ctx)
 	s := &res.Settlement
-	if s.Verdict != broker.VerdictCommit {
+	if s.Verdict != model.VerdictCommit {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
-	receipt := &broker.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
+	receipt := &model.DatabaseReceipt{Source: tx.source, Group: tx.unit.Group}
 	err := tx.inbox.db.fillReceipt(ctx, receipt, tx.queue, withVersion(tx.unit, s.Ran), s.Effects)
 	switch {
-	case broker.Unanswered(err):
-		s.Verdict, s.Effects = broker.VerdictRelease, nil
+	case model.Unanswered(err):
+		s.Verdict, s.Effects = model.VerdictRelease, nil
 		return
 	case err != nil:
 		rollBackFor(s, err)
@@ -186,32 +187,32 @@ func (tx *transaction) End(ctx context.Context, res *host.Result) {
 	case err != nil:
 		rollBackFor(s, fmt.Errorf("the commit failed: %w", err))
 	case receipt.Effects != nil:
-		s.Effects = append(s.Effects, broker.Effect{Kind: broker.EffectReceipt, Receipt: receipt})
+		s.Effects = append(s.Effects, model.Effect{Kind: model.EffectReceipt, Receipt: receipt})
 	}
 }
 
 // withVersion adds the version that ran a job to the fields that its receipt restores.
-func withVersion(unit *broker.Unit, ran *broker.Ran) *broker.Unit {
+func withVersion(unit *model.Unit, ran *model.Ran) *model.Unit {
 	if m := &unit.Messages[0]; ran == nil || ran.Digest == "" || !m.IsJob() || m.Journal != nil {
 		return unit
 	}
 	described := *unit
 	described.Messages = slices.Clone(unit.Messages)
-	described.Messages[0].JobOrigin += "endedby:" + broker.ShortDigest(ran.Digest) + ","
+	described.Messages[0].JobOrigin += "endedby:" + model.ShortDigest(ran.Digest) + ","
 	return &described
 }
 
 // fates returns what the handler did with the messages that it did not consume, by key; nil if there are none.
-func (tx *transaction) fates(effects []broker.Effect) any {
+func (tx *transaction) fates(effects []model.Effect) any {
 	fates := map[string]fate{}
 	for i := range effects {
 		switch e := &effects[i]; {
 		case !e.SettlesMessage() || !slices.Contains(tx.fresh, e.Index):
-		case e.Kind == broker.EffectRetry:
+		case e.Kind == model.EffectRetry:
 			fates[keyText(tx.keys[e.Index])] = fate{Retry: &e.After, Description: []byte(e.Text), Forwarded: min(turnOf(&tx.unit.Messages[e.Index]), -1)}
 		default:
 			fates[keyText(tx.keys[e.Index])] = fate{
-				Deferred: e.Kind == broker.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text), Forwarded: forwardedAt(&tx.unit.Messages[e.Index]),
+				Deferred: e.Kind == model.EffectDefer, Reason: []byte(e.Reason), Description: []byte(e.Text), Forwarded: forwardedAt(&tx.unit.Messages[e.Index]),
 			}
 		}
 	}
@@ -222,7 +223,7 @@ func (tx *transaction) fates(effects []broker.Effect) any {
 }
 
 // commit stores the receipt and the fates, commits and resets the session, in one round trip. So a pooler cannot pass the session on first.
-func (tx *transaction) commit(ctx context.Context, r *broker.DatabaseReceipt, fates any) error {
+func (tx *transaction) commit(ctx context.Context, r *model.DatabaseReceipt, fates any) error {
 	var batch pgx.Batch
 	if r.Effects != nil || fates != nil {
 		batch.Queue(tx.inbox.db.opt.schema.in(sealSQL), tx.token, tx.queue, r.Group, tx.scopes, r.Effects, fates).

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk"
 	_ "parley/sdk/sql"
@@ -87,7 +87,7 @@ func TestAPluginsParametersAreThoseOfANativeHandler(t *testing.T) {
 			}
 		}
 	}
-	d.end(broker.Settlement{Verdict: broker.VerdictRelease})
+	d.end(model.Settlement{Verdict: model.VerdictRelease})
 }
 
 func (d *delivery) runForFake(s sdk.SQLStatement) (*sdk.SQLResult, error) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -40,14 +41,14 @@ func TestAnUnreadSignalSaysThatItsJobHasEndedOnAFullQueueToo(t *testing.T) {
 	r.start("a", "")
 	d := r.receive(1).claim()
 	r.start("fills the queue", strings.Repeat("x", 900))
-	last := &broker.JournalCommit{Page: []byte("last"), Pages: 1, Digest: "v1", Outcome: broker.JobCompleted}
+	last := &model.JournalCommit{Page: []byte("last"), Pages: 1, Digest: "v1", Outcome: broker.JobCompleted}
 	unread := broker.Outgoing{MessageID: "a", Body: []byte(strings.Repeat("1", 200))}
-	d.commit(broker.Effect{Kind: broker.EffectJournal, Journal: last}, broker.Effect{Kind: broker.EffectSignal, Queue: "work", Text: "paid", Message: unread}).settle()
+	d.commit(model.Effect{Kind: model.EffectJournal, Journal: last}, model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "paid", Message: unread}).settle()
 	letters := r.messages(broker.FormatTransferDeadLetterPath("work"))
 	if len(letters) != 1 {
 		t.Fatalf("the dead letters are %+v", letters)
 	}
-	if letters[0].Dead.Reason != broker.ReasonJobEnded {
+	if letters[0].Dead.Reason != model.ReasonJobEnded {
 		t.Errorf("the reason is %s", letters[0].Dead.Reason)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -50,7 +51,7 @@ func TestEachURLIsSignedWithItsOwnKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	url := strings.Replace(server.URL, "http://", "HTTP://ada:p%40ss@", 1) + "/a|b%2Fc/${NEW}?name=x y#v2"
-	if res := p.Run(t.Context(), invocation(messageTo(" "+url+"\n"))); res.Settlement.Verdict != broker.VerdictCommit {
+	if res := p.Run(t.Context(), invocation(messageTo(" "+url+"\n"))); res.Settlement.Verdict != model.VerdictCommit {
 		t.Fatalf("got %+v", res)
 	}
 	if _, password, _ := got.BasicAuth(); got.RequestURI != "/a%7Cb%2Fc/$%7BNEW%7D?name=x%20y" || password != "p@ss" {
@@ -110,7 +111,7 @@ func TestAURLThatCannotWorkIsDeadLetteredAtOnce(t *testing.T) {
 	} {
 		res := p.Run(t.Context(), invocation(messageTo(url)))
 		s := res.Settlement
-		if got := s.Reason + ": " + s.Description; s.Verdict != broker.VerdictDeadLetter || res.Fault != nil || !strings.HasPrefix(got, want) || strings.Contains(got, "sesame") {
+		if got := s.Reason + ": " + s.Description; s.Verdict != model.VerdictDeadLetter || res.Fault != nil || !strings.HasPrefix(got, want) || strings.Contains(got, "sesame") {
 			t.Errorf("%.40q: got %q, verdict %d, fault %v", url, got, s.Verdict, res.Fault)
 		}
 		if _, err := p.SigningKeys(url); err == nil {
@@ -151,7 +152,7 @@ func TestConflictsOpenNoBreaker(t *testing.T) {
 	for _, uid := range strings.Split("abcdefgh", "") {
 		m := messageTo(server.URL)
 		m.StoredUID = uid
-		if res := p.Run(t.Context(), invocation(m)); res.Settlement.Verdict != broker.VerdictPostpone || res.CircuitOpen {
+		if res := p.Run(t.Context(), invocation(m)); res.Settlement.Verdict != model.VerdictPostpone || res.CircuitOpen {
 			t.Fatalf("got %+v", res)
 		}
 	}

@@ -1,13 +1,13 @@
 package push
 
 import (
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Inspect implements host.Inspected. Time is the only limit that a push plugin can set.
 func (p *Pusher) Inspect() host.Inspection {
 	state := p.options.Client.Inspect(&p.rules, p.redact)
-	state.Limits = broker.AttemptLimits{HTTPTime: p.rules.Limits.Time}
+	state.Limits = model.AttemptLimits{HTTPTime: p.rules.Limits.Time}
 	return state
 }

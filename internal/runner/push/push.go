@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -70,7 +70,7 @@ func New(o Options) (*Pusher, error) {
 	if o.Secrets == nil {
 		o.Secrets = noSecrets{}
 	}
-	limits := outbound.Limits{Request: 2 * broker.GreatestMessageSize, Response: keptResponse, Time: o.Timeout}
+	limits := outbound.Limits{Request: 2 * model.GreatestMessageSize, Response: keptResponse, Time: o.Timeout}
 	p := &Pusher{options: o, rules: outbound.Rules{Limits: limits.WithDefaults(), Truncate: true, PostponeConflict: true}}
 	if o.Timeout == 0 {
 		p.rules.MaxTime = longestTimeout
@@ -107,7 +107,7 @@ func (noSecrets) Redact(text string, _ bool) string { return text }
 
 // Run implements host.Runner.
 func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result) {
-	res.Settlement = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}
+	res.Settlement = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}
 	req, err := p.request(inv)
 	if errors.As(err, &destinationError{}) {
 		deadLetter(&res.Settlement, reasonInvalidDestination, err.Error())
@@ -129,12 +129,12 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	}
 	switch s := &res.Settlement; {
 	case err == nil && resp.Status/100 == 2:
-		s.Verdict = broker.VerdictCommit
+		s.Verdict = model.VerdictCommit
 		p.stageResult(ctx, inv, &res, resp.Body)
 	case errors.Is(err, outbound.ErrTooLarge) && call != nil:
 		rejectResponse(s, fmt.Errorf("it has more than %d MiB; respond with a reference to the data", outbound.DefaultLimits.Response>>20))
 	case p.options.URLProperty != "" && errors.Is(err, outbound.ErrDenied):
-		deadLetter(s, broker.ReasonCapabilityDenied, p.redact(explainMissingGrant(err).Error()))
+		deadLetter(s, model.ReasonCapabilityDenied, p.redact(explainMissingGrant(err).Error()))
 	case err == nil || ctx.Err() == nil:
 		p.fail(s, req, resp, err)
 		if !session.Postpone(&res) && err == nil && resp.Status == http.StatusGone {
@@ -145,17 +145,17 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	return res
 }
 
-func deadLetter(s *broker.Settlement, reason, description string) {
-	*s = broker.Settlement{Unit: s.Unit, Verdict: broker.VerdictDeadLetter, Reason: reason, Description: description}
+func deadLetter(s *model.Settlement, reason, description string) {
+	*s = model.Settlement{Unit: s.Unit, Verdict: model.VerdictDeadLetter, Reason: reason, Description: description}
 }
 
 func (p *Pusher) redact(text string) string { return p.options.Secrets.Redact(text, false) }
 
 // fail makes s a rollback that keeps the error, or the status and the start of the response.
-func (p *Pusher) fail(s *broker.Settlement, req *host.HTTPRequest, resp *host.HTTPResponse, err error) {
-	s.Verdict, s.FailReason, s.Pause = broker.VerdictRollback, broker.ReasonHandlerError, -1
+func (p *Pusher) fail(s *model.Settlement, req *host.HTTPRequest, resp *host.HTTPResponse, err error) {
+	s.Verdict, s.FailReason, s.Pause = model.VerdictRollback, model.ReasonHandlerError, -1
 	if errors.Is(err, outbound.ErrDenied) {
-		s.FailReason = broker.ReasonCapabilityDenied
+		s.FailReason = model.ReasonCapabilityDenied
 	}
 	if err != nil {
 		s.FailText = p.redact(err.Error())

@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -43,7 +44,7 @@ func pusher(t *testing.T, handle http.HandlerFunc) (*Pusher, *guest.Secrets) {
 }
 
 func invocation(m broker.Message) *host.Invocation {
-	return &host.Invocation{Namespace: "shop", Queue: "notify", Attempt: 2, Unit: &broker.Unit{Messages: []broker.Message{m}}}
+	return &host.Invocation{Namespace: "shop", Queue: "notify", Attempt: 2, Unit: &model.Unit{Messages: []broker.Message{m}}}
 }
 
 func TestARequestIsSignedAndDescribesItsMessage(t *testing.T) {
@@ -57,7 +58,7 @@ func TestARequestIsSignedAndDescribesItsMessage(t *testing.T) {
 	const hostile = "a\r\nX-Injected: é"
 	m := broker.Message{StoredUID: "uid", MessageID: hostile, SessionID: "s 1", Body: []byte(`{"n": 1}`), Properties: map[string]string{hostile: "&=", "parley.hops": "1"}}
 	m.ContentType = hostile
-	if res := p.Run(t.Context(), invocation(m)); res.Settlement.Verdict != broker.VerdictCommit || len(res.Calls) != 1 {
+	if res := p.Run(t.Context(), invocation(m)); res.Settlement.Verdict != model.VerdictCommit || len(res.Calls) != 1 {
 		t.Fatalf("got %+v", res)
 	}
 	for key, valid := range map[string]bool{"the old key": true, "the new key": true, "another key": false} {
@@ -66,7 +67,7 @@ func TestARequestIsSignedAndDescribesItsMessage(t *testing.T) {
 			t.Errorf("verified with %s: %v", key, err)
 		}
 	}
-	key := broker.IdempotencyKey("shop", "uid", "parley.push")
+	key := model.IdempotencyKey("shop", "uid", "parley.push")
 	for name, want := range map[string]string{
 		"Idempotency-Key": key, "Webhook-Id": key, "Authorization": "Bearer " + token, "Content-Type": "application/json", "X-Injected": "", "Path": "/hooks/" + token,
 		"Parley-Message-Id": url.PathEscape(hostile), "Parley-Session-Id": "s%201", "Parley-Attempt": "2", "Parley-Properties": url.QueryEscape(hostile) + "=%26%3D",
@@ -115,16 +116,16 @@ func TestTheStatusDecides(t *testing.T) {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, "bad "+r.Header.Get("Authorization")+strings.Repeat(" ", 985)+token+strings.Repeat("x", 1<<20))
 	})
-	for status, want := range map[int]broker.Verdict{
-		200: broker.VerdictCommit, 204: broker.VerdictCommit, 302: broker.VerdictRollback, 400: broker.VerdictRollback, 500: broker.VerdictRollback,
-		429: broker.VerdictPostpone, 503: broker.VerdictPostpone,
+	for status, want := range map[int]model.Verdict{
+		200: model.VerdictCommit, 204: model.VerdictCommit, 302: model.VerdictRollback, 400: model.VerdictRollback, 500: model.VerdictRollback,
+		429: model.VerdictPostpone, 503: model.VerdictPostpone,
 	} {
 		s := p.Run(t.Context(), invocation(broker.Message{Body: []byte(strconv.Itoa(status))})).Settlement
-		if s.Verdict != want || (s.Pause >= time.Minute) != (want == broker.VerdictPostpone) {
+		if s.Verdict != want || (s.Pause >= time.Minute) != (want == model.VerdictPostpone) {
 			t.Errorf("%d: got %+v", status, s)
 		}
 		start := "POST " + p.origin.String() + ": " + outbound.StatusLine(status)
-		if want != broker.VerdictCommit && (!strings.HasPrefix(s.FailText, start) || !strings.Contains(s.FailText, ": bad Bearer ***") || strings.Contains(s.FailText, "sk_l") || len(s.FailText) > 1200) {
+		if want != model.VerdictCommit && (!strings.HasPrefix(s.FailText, start) || !strings.Contains(s.FailText, ": bad Bearer ***") || strings.Contains(s.FailText, "sk_l") || len(s.FailText) > 1200) {
 			t.Errorf("%d: the error is %q", status, s.FailText)
 		}
 	}
@@ -136,12 +137,12 @@ func TestShutdownAndABrokenSecretCountNothing(t *testing.T) {
 		shutDown()
 		<-r.Context().Done()
 	})
-	if res := p.Run(ctx, invocation(broker.Message{})); res.Settlement.Verdict != broker.VerdictRelease || res.Fault != nil {
+	if res := p.Run(ctx, invocation(broker.Message{})); res.Settlement.Verdict != model.VerdictRelease || res.Fault != nil {
 		t.Errorf("at shutdown: %+v", res)
 	}
 	secrets.Replace(map[string]string{"TOKEN": token, "OLD": "not base64!"})
 	res := p.Run(t.Context(), invocation(broker.Message{}))
-	if res.Settlement.Verdict != broker.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) || !strings.Contains(res.Fault.Error(), "OLD must be base64") {
+	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) || !strings.Contains(res.Fault.Error(), "OLD must be base64") {
 		t.Errorf("with a broken secret: %+v", res)
 	}
 }

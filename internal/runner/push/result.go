@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -26,7 +27,7 @@ func (p *Pusher) stageResult(ctx context.Context, inv *host.Invocation, res *hos
 	if !inv.Unit.Messages[0].IsJob() || len(body) == 0 {
 		return
 	}
-	effect := broker.Effect{Kind: broker.EffectJobResult, Queue: inv.Queue, Value: []byte(p.redact(string(body)))}
+	effect := model.Effect{Kind: model.EffectJobResult, Queue: inv.Queue, Value: []byte(p.redact(string(body)))}
 	var err error
 	if inv.Effects != nil {
 		err = inv.Effects.CheckEffect(ctx, inv.Unit, &effect)
@@ -35,10 +36,10 @@ func (p *Pusher) stageResult(ctx context.Context, inv *host.Invocation, res *hos
 		rejectResponse(&res.Settlement, err)
 		return
 	}
-	res.Settlement.Effects = []broker.Effect{effect} // the commit reports any other error
+	res.Settlement.Effects = []model.Effect{effect} // the commit reports any other error
 }
 
 // rejectResponse fails a job at once: the receiver may have done the work, and would answer a retry in the same way.
-func rejectResponse(s *broker.Settlement, err error) {
+func rejectResponse(s *model.Settlement, err error) {
 	deadLetter(s, broker.ErrJobDataSize.Reason, fmt.Sprintf("the request was delivered, but its response cannot be stored as the job's result: %v", err))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestStatusesOfRealReceivers(t *testing.T) {
@@ -16,8 +17,8 @@ func TestStatusesOfRealReceivers(t *testing.T) {
 		status, _ := strconv.Atoi(string(body))
 		w.WriteHeader(status)
 	})
-	for want, statuses := range map[broker.Verdict][]int{
-		broker.VerdictPostpone: {409, 520, 521, 522, 523, 524, 525, 526, 530}, broker.VerdictDeadLetter: {410}, broker.VerdictRollback: {404, 501, 529},
+	for want, statuses := range map[model.Verdict][]int{
+		model.VerdictPostpone: {409, 520, 521, 522, 523, 524, 525, 526, 530}, model.VerdictDeadLetter: {410}, model.VerdictRollback: {404, 501, 529},
 	} {
 		for _, status := range statuses {
 			if s := p.Run(t.Context(), invocation(broker.Message{Body: []byte(strconv.Itoa(status))})).Settlement; s.Verdict != want {

@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/caller"
 )
 
@@ -64,7 +65,7 @@ func (l *Layer) EndDialog(ctx context.Context, req api.EndDialogRequest) (api.Di
 }
 
 func (l *Layer) checkRepair(ctx context.Context, req *api.EndDialogRequest) error {
-	if err := broker.CheckEnding(broker.Ending{Code: req.ErrorCode, Text: req.Description}); err != nil {
+	if err := model.CheckEnding(model.Ending{Code: req.ErrorCode, Text: req.Description}); err != nil {
 		return err
 	}
 	dialog, err := l.Dialog(ctx, req.Handle, 1)

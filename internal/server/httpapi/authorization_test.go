@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 	"parley/internal/server/httpapi"
 	"parley/internal/testkit/redistest"
@@ -105,7 +106,7 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.want(201, "POST /v1/queues/shop/messages", "secret", "Parley-Message-Id: m1")
 	x.want(201, "POST /v1/queues/shop-web/messages", "secret", "Parley-Message-Id: m1")
 	x.want(200, "PUT /v1/queues/shop-small/status", `{"status":"disabled"}`)
-	must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: "h", Monitors: []broker.MonitorReport{{Queue: "shop-stock", Plugin: "p"}}}, time.Hour))
+	must(t, x.client.Broker().PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "shop-stock", Plugin: "p"}}}, time.Hour))
 	handle := x.want(201, "POST /v1/dialogs", completions["beginDialog"].body).get("conversation_handle")
 	x.deadLetter("shop", "secret", "Bad")
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
@@ -223,11 +224,11 @@ func TestATransferDeadLetterIsResubmittedOnlyIntoTheScope(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(201, "POST /v1/queues/shop/messages", "a")
-	got, err := x.client.Broker().Receive(t.Context(), "shop", broker.ReceiveOptions{})
+	got, err := x.client.Broker().Receive(t.Context(), "shop", model.ReceiveOptions{})
 	must(t, err)
 	x.want(200, "PUT /v1/queues/bank/status", `{"status":"disabled"}`)
-	send := broker.Effect{Kind: broker.EffectSendTo, Queue: "bank", Message: broker.Outgoing{Body: []byte("for the bank")}}
-	_, err = x.client.Broker().Settle(t.Context(), "shop", got[0].Token, broker.Settlement{Unit: got[0].Unit, Effects: []broker.Effect{send}})
+	send := model.Effect{Kind: model.EffectSendTo, Queue: "bank", Message: broker.Outgoing{Body: []byte("for the bank")}}
+	_, err = x.client.Broker().Settle(t.Context(), "shop", got[0].Token, model.Settlement{Unit: got[0].Unit, Effects: []model.Effect{send}})
 	must(t, err)
 	x.want(200, "PUT /v1/queues/bank/status", `{"status":"active"}`)
 	const resubmit = "POST /v1/queues/shop%2F$Transfer%2F$DeadLetterQueue/deadletters/1/resubmit"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/httpapi"
 )
 
@@ -18,7 +18,7 @@ func TestJobOutputIsStreamedAndResumed(t *testing.T) {
 	start := anna.want(200, output+"?wait=1ms", "").get("position")
 	live, lock := anna.followJob("/a/output/stream"), x.lockJob()
 	x.rejects(422, "InvalidValue", "sequence", lock+"output", "x")
-	x.rejects(413, "JobDataSizeExceeded", "split it", lock+"output?sequence=1", strings.Repeat("x", broker.MaxJobOutputChunk+1))
+	x.rejects(413, "JobDataSizeExceeded", "split it", lock+"output?sequence=1", strings.Repeat("x", model.MaxJobOutputChunk+1))
 	x.equal("truncated", x.want(200, lock+"output?sequence=1", "one\n\n").get("is_truncated"), "false")
 	live.next()
 	seen, first := live.next()

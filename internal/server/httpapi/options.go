@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/admin"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Defaults of Limits.
@@ -44,7 +44,7 @@ type Options struct {
 	Admin    *admin.Admin // its client sends, so give it a traced one to get spans for sends
 	Webhooks []Webhook
 	Limits   Limits
-	// IdempotencyWindow is how long an Idempotency-Key is remembered. The default is broker.DefaultIdempotencyWindow.
+	// IdempotencyWindow is how long an Idempotency-Key is remembered. The default is model.DefaultIdempotencyWindow.
 	IdempotencyWindow time.Duration
 	Observer          Observer     // nil: no metrics or spans
 	Logger            *slog.Logger // gets failures that are not the caller's fault; nil discards them
@@ -77,7 +77,7 @@ func (o Options) withDefaults() Options {
 	l := &o.Limits
 	l.MaxBody, l.BodyTimeout = cmp.Or(l.MaxBody, DefaultMaxBody), cmp.Or(l.BodyTimeout, DefaultBodyTimeout)
 	l.MaxRequests, l.MaxStreams = cmp.Or(l.MaxRequests, DefaultMaxRequests), cmp.Or(l.MaxStreams, DefaultMaxStreams)
-	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, broker.DefaultIdempotencyWindow)
+	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, model.DefaultIdempotencyWindow)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/httpapi"
 )
 
@@ -30,11 +30,11 @@ func TestADeployThatHostsRefuseFails(t *testing.T) {
 	must(t, err)
 	digest := fmt.Sprintf("%x", sha256.Sum256(module))
 	report := func(host, runs, refusal string) {
-		m := broker.MonitorReport{Queue: "shop", Plugin: "p", Digest: runs, Refusal: refusal}
+		m := model.MonitorReport{Queue: "shop", Plugin: "p", Digest: runs, Refusal: refusal}
 		if refusal != "" {
 			m.Refused = digest
 		}
-		must(t, x.client.Broker().PublishHost(t.Context(), broker.HostReport{Name: host, Monitors: []broker.MonitorReport{m}}, time.Hour))
+		must(t, x.client.Broker().PublishHost(t.Context(), model.HostReport{Name: host, Monitors: []model.MonitorReport{m}}, time.Hour))
 	}
 	const deploy = "POST /v1/plugins/p/versions?allow=true&wait=1ms"
 	report("a", "old", "no grant")

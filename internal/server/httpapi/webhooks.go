@@ -15,6 +15,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/httpapi/internal/webhook"
 )
 
@@ -199,7 +200,7 @@ func (h *Handler) storeDelivery(ctx context.Context, c *call, hook *endpoint, de
 	}
 	m.Properties["webhook"] = hook.Name
 	m.ContentType = c.r.Header.Get("Content-Type")
-	if broker.CheckID("delivery id", delivery.ID, broker.MaxIDChars) == nil {
+	if model.CheckID("delivery id", delivery.ID, model.MaxIDChars) == nil {
 		m.MessageID = delivery.ID
 	}
 	if delivery.Event != "" {

@@ -12,7 +12,7 @@ import (
 type WebhookSignal struct {
 	Name string
 	Job  string        // where the JSON body has the job's id: keys and array indexes, joined by dots
-	Wait time.Duration // for a job that does not exist yet; 0: broker.DefaultSignalWait
+	Wait time.Duration // for a job that does not exist yet; 0: model.DefaultSignalWait
 }
 
 var jsonInteger = regexp.MustCompile(`^-?[0-9]+$`)

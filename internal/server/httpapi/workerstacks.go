@@ -10,7 +10,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const maxStack = 8 << 10
@@ -41,7 +41,7 @@ func (h *Handler) keepStacks(ctx context.Context, c *call, stacks stackTraces) (
 		for _, d := range held {
 			m, e := &d.Unit.Messages[0], stacks[d.Token]
 			failure := api.PluginFailure{
-				Time: api.Time(time.Now()), Reason: broker.ReasonHandlerError, Text: broker.Truncate(e.Message), Output: []api.OutputLine{},
+				Time: api.Time(time.Now()), Reason: model.ReasonHandlerError, Text: model.Truncate(e.Message), Output: []api.OutputLine{},
 				Stack: strings.ToValidUTF8(e.Stack[:min(len(e.Stack), maxStack)], ""),
 				AttemptRef: api.AttemptRef{
 					Host: c.worker(true).name, Queue: path, MessageID: m.MessageID, SequenceNumber: m.SequenceNumber, Attempt: m.Delivery(),

@@ -12,6 +12,7 @@ import (
 	"parley/host/guest"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/model/caller"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
@@ -184,14 +185,14 @@ func (l local) Apply(ctx context.Context, plan api.ApplyPlan) ([]api.Change, err
 	return l.Admin.Apply(ctx, plan)
 }
 
-func (l local) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+func (l local) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	if err := mayManageAll(ctx); err != nil {
-		return broker.Deployment{}, err
+		return model.Deployment{}, err
 	}
 	return l.Client().Broker().Deployment(ctx, plugin)
 }
 
-func (l local) ModuleReferences(ctx context.Context) ([]broker.ModuleReference, error) {
+func (l local) ModuleReferences(ctx context.Context) ([]model.ModuleReference, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return nil, err
 	}
@@ -212,9 +213,9 @@ func (l local) StoreModule(ctx context.Context, code []byte) (string, error) {
 	return l.Client().Broker().StoreModule(ctx, code)
 }
 
-func (l local) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+func (l local) ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error) {
 	if err := mayManageAll(ctx); err != nil {
-		return broker.Deployment{}, err
+		return model.Deployment{}, err
 	}
 	return l.Client().Broker().ChangeDeployment(ctx, was, to)
 }

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/model/caller"
 )
 
@@ -70,7 +71,7 @@ func (l local) PlanRelease(ctx context.Context, p Project) (plan ProjectPlan, er
 	changes, err := b.Apply(ctx, p.Definitions, true)
 	var names []string
 	for _, c := range changes {
-		if c.Action != broker.ActionNone && c.Action != broker.ActionKeep {
+		if c.Action != model.ActionNone && c.Action != model.ActionKeep {
 			plan.Release.Definitions, names = append(plan.Release.Definitions, api.Change(c)), append(names, c.Kind+" "+c.Name)
 			plan.Apply.Definitions = p.Definitions
 		}
@@ -90,7 +91,7 @@ func (l local) unlisted(ctx context.Context, defs broker.Definitions) (warnings 
 	defs.Origin.Prune = true
 	changes, _ := l.PreviewApply(ctx, defs)
 	for _, c := range changes {
-		if c.Action == broker.ActionRemove {
+		if c.Action == model.ActionRemove {
 			warnings = append(warnings, c.Kind+" "+c.Name+" has left the file, but stays in force; remove it with parley apply --prune")
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // MediaType is that of requests and answers.
@@ -129,7 +130,7 @@ func (r *Request) Subject() (queue, path string) {
 		names = []string{first.Plugin}
 	case *api.TryRequest:
 		names = []string{first.Plugin}
-	case *broker.Deployment:
+	case *model.Deployment:
 		names = []string{first.Plugin}
 	}
 	for _, argument := range r.arguments {

@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 )
 
 // UseCases are what the commands that work with a token call. The table in operations.go binds each to its name on the wire.
@@ -118,11 +119,11 @@ type UseCases struct {
 	PreviewApply     func(context.Context, broker.Definitions) ([]api.Change, error)
 	PlanApply        func(context.Context, broker.Definitions) (api.ApplyPlan, error)
 	Apply            func(context.Context, api.ApplyPlan) ([]api.Change, error)
-	Deployment       func(context.Context, string) (broker.Deployment, error)
-	ModuleReferences func(context.Context) ([]broker.ModuleReference, error)
+	Deployment       func(context.Context, string) (model.Deployment, error)
+	ModuleReferences func(context.Context) ([]model.ModuleReference, error)
 	Module           func(context.Context, string) ([]byte, error)
 	StoreModule      func(context.Context, []byte) (string, error)
-	ChangeDeployment func(context.Context, broker.Deployment, broker.Deployment) (broker.Deployment, error)
+	ChangeDeployment func(context.Context, model.Deployment, model.Deployment) (model.Deployment, error)
 
 	Plugins          func(context.Context) ([]api.Plugin, error)
 	SearchPlugins    func(context.Context, api.PluginQuery) (api.PluginPage, error)

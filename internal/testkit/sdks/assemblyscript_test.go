@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 )
 
@@ -63,7 +63,7 @@ func TestAnAttemptIsOneCall(t *testing.T) {
 	p := load(t, wasm, guest.Options{})
 	want(t, run(t, p, said("attempt", nil)))
 	for _, verb := range []string{"send", "absent"} {
-		if s := run(t, p, said(verb, nil)).Settlement; s.Verdict != broker.VerdictRollback || !strings.Contains(s.FailText, "ERR_UNKNOWN_QUEUE") {
+		if s := run(t, p, said(verb, nil)).Settlement; s.Verdict != model.VerdictRollback || !strings.Contains(s.FailText, "ERR_UNKNOWN_QUEUE") {
 			t.Errorf("%s: got verdict %d, %q, want a rollback", verb, s.Verdict, s.FailText)
 		}
 	}

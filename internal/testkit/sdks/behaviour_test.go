@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 )
 
@@ -30,11 +31,11 @@ type shop struct{}
 
 func (shop) NewHandle(string) (string, error) { return newHandle, nil }
 
-func (shop) CheckEffect(_ context.Context, _ *broker.Unit, e *broker.Effect) error {
+func (shop) CheckEffect(_ context.Context, _ *model.Unit, e *model.Effect) error {
 	if e.Queue == "nowhere" {
 		return broker.ErrUnknownEntity.With("there is no queue nowhere")
 	}
-	if e.Kind == broker.EffectSend && string(e.Message.Body) == "too late" {
+	if e.Kind == model.EffectSend && string(e.Message.Body) == "too late" {
 		return broker.ErrConversationEnded
 	}
 	return nil
@@ -66,7 +67,7 @@ func plain(typ, body string) broker.Message {
 
 func run(t testing.TB, p *guest.Plugin, messages ...broker.Message) host.Result {
 	t.Helper()
-	unit := &broker.Unit{ID: 1, Messages: messages}
+	unit := &model.Unit{ID: 1, Messages: messages}
 	if messages[0].Group != "" {
 		unit.Group, unit.State = "g:"+messages[0].Group, map[string][]byte{"left": []byte("10")}
 	}
@@ -77,9 +78,9 @@ func run(t testing.TB, p *guest.Plugin, messages ...broker.Message) host.Result 
 }
 
 // want fails unless the attempt committed exactly these effects.
-func want(t *testing.T, r host.Result, effects ...broker.Effect) {
+func want(t *testing.T, r host.Result, effects ...model.Effect) {
 	t.Helper()
-	if r.Settlement.Verdict != broker.VerdictCommit {
+	if r.Settlement.Verdict != model.VerdictCommit {
 		t.Fatalf("got verdict %d (%s: %s), want a commit", r.Settlement.Verdict, r.Settlement.FailReason, r.Settlement.FailText)
 	}
 	if diff := cmp.Diff(effects, r.Settlement.Effects); diff != "" {
@@ -95,7 +96,7 @@ func TestEcho(t *testing.T) {
 		p := load(t, wasm, guest.Options{Limits: guest.Limits{Reply: 2 << 20}, Config: map[string]string{"reply_type": "//t/größe 大"}})
 		for _, body := range [][]byte{[]byte("\x00\xff\xfe\r\n\x80"), {}, large, []byte("x"), bytes.Repeat([]byte("y"), 1024), bytes.Repeat([]byte("z"), 1025)} {
 			m := said("//t/größe 大", body)
-			e := broker.Effect{Kind: broker.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Type: m.Type, Properties: m.Properties, Body: body}}
+			e := model.Effect{Kind: model.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Type: m.Type, Properties: m.Properties, Body: body}}
 			switch {
 			case l.command && len(body) == 0: // what prints nothing answers nothing
 				want(t, run(t, p, m))
@@ -114,7 +115,7 @@ func TestMemoryIsUsedAgain(t *testing.T) {
 		p := load(t, wasm, guest.Options{Limits: guest.Limits{Memory: 24 << 20}})
 		for range 100 {
 			r := run(t, p, said("t", make([]byte, 200<<10)))
-			if r.Settlement.Verdict != broker.VerdictCommit || r.InstanceLost {
+			if r.Settlement.Verdict != model.VerdictCommit || r.InstanceLost {
 				t.Fatalf("got verdict %d (%s: %s)", r.Settlement.Verdict, r.Settlement.FailReason, r.Settlement.FailText)
 			}
 		}
@@ -129,13 +130,13 @@ func TestFailures(t *testing.T) {
 			verb, reason, text string
 			command            bool // a WASI command can do it too
 		}{
-			{"fail", broker.ReasonHandlerError, "there is no stock", true},
-			{"refused", broker.ReasonHandlerError, "ERR_UNKNOWN_QUEUE", false},
-			{"later", broker.ReasonHandlerError, "not yet", false},
-			{"crash", broker.ReasonTrap, "boom", false},
-			{"spin", broker.ReasonDeadlineExceeded, "3s", true},
-			{"allocate", broker.ReasonMemoryLimit, "32 MiB", true},
-			{"flood", broker.ReasonEffectLimit, "50", false},
+			{"fail", model.ReasonHandlerError, "there is no stock", true},
+			{"refused", model.ReasonHandlerError, "ERR_UNKNOWN_QUEUE", false},
+			{"later", model.ReasonHandlerError, "not yet", false},
+			{"crash", model.ReasonTrap, "boom", false},
+			{"spin", model.ReasonDeadlineExceeded, "3s", true},
+			{"allocate", model.ReasonMemoryLimit, "32 MiB", true},
+			{"flood", model.ReasonEffectLimit, "50", false},
 		} {
 			if l.command && !c.command {
 				continue
@@ -145,13 +146,13 @@ func TestFailures(t *testing.T) {
 			if c.verb == "spin" && (!strings.HasPrefix(result.Trap, s.FailText+"\n") || strings.Contains(result.Trap, "checkpoint")) {
 				t.Errorf("the stack of a timeout is %q", result.Trap)
 			}
-			if s.Verdict != broker.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) || len(s.Effects) > 0 {
+			if s.Verdict != model.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) || len(s.Effects) > 0 {
 				t.Errorf("%s: got verdict %d, %q, %q, want a rollback with %q, %q", c.verb, s.Verdict, s.FailReason, s.FailText, c.reason, c.text)
 			}
 			if wanted := map[bool]time.Duration{true: 1500 * time.Millisecond, false: -1}[c.verb == "later"]; s.Pause != wanted {
 				t.Errorf("%s: the pause is %v, want %v", c.verb, s.Pause, wanted)
 			}
-			if r := run(t, p, said("t", []byte("x"))); r.Settlement.Verdict != broker.VerdictCommit {
+			if r := run(t, p, said("t", []byte("x"))); r.Settlement.Verdict != model.VerdictCommit {
 				t.Errorf("after %s: %+v", c.verb, r.Settlement)
 			}
 		}
@@ -161,7 +162,7 @@ func TestFailures(t *testing.T) {
 func TestAnUncaughtReplyOnAnEndedDialogIsADeadLetter(t *testing.T) {
 	each(t, func(t *testing.T, l *language, wasm []byte) {
 		s := run(t, load(t, wasm, guest.Options{}), said("t", []byte("too late"))).Settlement
-		if s.Verdict != broker.VerdictDeadLetter || s.Reason != "ConversationEnded" {
+		if s.Verdict != model.VerdictDeadLetter || s.Reason != "ConversationEnded" {
 			t.Errorf("got verdict %d, %q, %q", s.Verdict, s.Reason, s.FailText)
 		}
 	})
@@ -182,17 +183,17 @@ func TestEverythingIsStaged(t *testing.T) {
 		second.Subject = "order"
 		want(
 			t, run(t, p, said("everything", nil)),
-			broker.Effect{Kind: broker.EffectBegin, Conversation: newHandle, From: "//shop/Inventory", To: "//shop/Audit", Lifetime: broker.Forever},
-			broker.Effect{Kind: broker.EffectPutState, Key: "left", Value: []byte("10!")},
-			broker.Effect{Kind: broker.EffectDeleteState, Key: "gone"},
-			broker.Effect{Kind: broker.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//shop/Note", Properties: list, Body: []byte("first")}},
-			broker.Effect{Kind: broker.EffectEnd, Conversation: newHandle},
-			broker.Effect{Kind: broker.EffectTimer, Conversation: "c-1", After: 1500 * time.Millisecond},
-			broker.Effect{Kind: broker.EffectTimer, Conversation: "c-1", Cron: "@daily", Zone: "Europe/Stockholm"},
-			broker.Effect{Kind: broker.EffectCancelTimer, Conversation: "c-1"},
-			broker.Effect{Kind: broker.EffectMove, Conversation: "c-1", Group: "g-9"},
-			broker.Effect{Kind: broker.EffectSendTo, Queue: "triaged", Message: second},
-			broker.Effect{Kind: broker.EffectEnd, Conversation: "c-1", Code: 127, Text: "enough"},
+			model.Effect{Kind: model.EffectBegin, Conversation: newHandle, From: "//shop/Inventory", To: "//shop/Audit", Lifetime: model.Forever},
+			model.Effect{Kind: model.EffectPutState, Key: "left", Value: []byte("10!")},
+			model.Effect{Kind: model.EffectDeleteState, Key: "gone"},
+			model.Effect{Kind: model.EffectSend, Conversation: newHandle, Message: broker.Outgoing{Type: "//shop/Note", Properties: list, Body: []byte("first")}},
+			model.Effect{Kind: model.EffectEnd, Conversation: newHandle},
+			model.Effect{Kind: model.EffectTimer, Conversation: "c-1", After: 1500 * time.Millisecond},
+			model.Effect{Kind: model.EffectTimer, Conversation: "c-1", Cron: "@daily", Zone: "Europe/Stockholm"},
+			model.Effect{Kind: model.EffectCancelTimer, Conversation: "c-1"},
+			model.Effect{Kind: model.EffectMove, Conversation: "c-1", Group: "g-9"},
+			model.Effect{Kind: model.EffectSendTo, Queue: "triaged", Message: second},
+			model.Effect{Kind: model.EffectEnd, Conversation: "c-1", Code: 127, Text: "enough"},
 		)
 	})
 }
@@ -220,18 +221,18 @@ func TestSettlement(t *testing.T) {
 			return
 		}
 		p := load(t, wasm, guest.Options{})
-		own := func(body string) broker.Effect {
-			return broker.Effect{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte(body)}}
+		own := func(body string) model.Effect {
+			return model.Effect{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte(body)}}
 		}
 		want(
 			t, run(t, p, plain("sort", "good"), plain("", "bad"), plain("", "later"), plain("", "too")),
-			own("good"), broker.Effect{Kind: broker.EffectDeadLetter, Index: 1, Reason: "Bad", Text: "it is bad"},
-			broker.Effect{Kind: broker.EffectDefer, Index: 2}, own("too"),
+			own("good"), model.Effect{Kind: model.EffectDeadLetter, Index: 1, Reason: "Bad", Text: "it is bad"},
+			model.Effect{Kind: model.EffectDefer, Index: 2}, own("too"),
 		)
-		want(t, run(t, p, plain("sort", "good"), plain("", "busy")), own("good"), broker.Effect{Kind: broker.EffectRetry, Index: 1, Text: "it is busy", After: 1500 * time.Millisecond})
+		want(t, run(t, p, plain("sort", "good"), plain("", "busy")), own("good"), model.Effect{Kind: model.EffectRetry, Index: 1, Text: "it is busy", After: 1500 * time.Millisecond})
 		want(t, run(t, p, said("handled", nil)), own("-10"))
 		r := run(t, p, said("dead", nil))
-		if s := r.Settlement; s.Verdict != broker.VerdictDeadLetter || s.Reason != "Bad" || s.Description != "it is bad" || r.InstanceLost {
+		if s := r.Settlement; s.Verdict != model.VerdictDeadLetter || s.Reason != "Bad" || s.Description != "it is bad" || r.InstanceLost {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -251,7 +252,7 @@ func TestExamples(t *testing.T) {
 			}
 			p := load(t, wasm, guest.Options{})
 			attempt := func(count string, m broker.Message) host.Result {
-				unit := &broker.Unit{ID: 1, Messages: []broker.Message{m}, Group: "g:g-1", State: map[string][]byte{}}
+				unit := &model.Unit{ID: 1, Messages: []broker.Message{m}, Group: "g:g-1", State: map[string][]byte{}}
 				if count != "" {
 					unit.State["count"] = []byte(count)
 				}
@@ -261,16 +262,16 @@ func TestExamples(t *testing.T) {
 			for before, after := range map[string]string{"": "1", "99": "100"} {
 				want(
 					t, attempt(before, m),
-					broker.Effect{Kind: broker.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Type: "//t", Properties: m.Properties, Body: m.Body}},
-					broker.Effect{Kind: broker.EffectPutState, Key: "count", Value: []byte(after)},
-					broker.Effect{Kind: broker.EffectTimer, Conversation: "c-1", After: time.Minute},
+					model.Effect{Kind: model.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Type: "//t", Properties: m.Properties, Body: m.Body}},
+					model.Effect{Kind: model.EffectPutState, Key: "count", Value: []byte(after)},
+					model.Effect{Kind: model.EffectTimer, Conversation: "c-1", After: time.Minute},
 				)
 			}
 			m.Kind = broker.KindDialogTimer
 			want(
 				t, attempt("100", m),
-				broker.Effect{Kind: broker.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Body: []byte("100")}},
-				broker.Effect{Kind: broker.EffectEnd, Conversation: "c-1"},
+				model.Effect{Kind: model.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Body: []byte("100")}},
+				model.Effect{Kind: model.EffectEnd, Conversation: "c-1"},
 			)
 			m.Kind = broker.KindEndDialog
 			want(t, attempt("100", m))

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // TestTheCLibraryKeepsToItsMemory: malloc and the SDK share one memory, whoever comes first.
@@ -32,6 +33,6 @@ static int32_t handle(void) {
 	p := load(t, wasm, guest.Options{})
 	body := []byte(strings.Repeat("body", 30_000))
 	for range 3 {
-		want(t, run(t, p, said("t", body)), broker.Effect{Kind: broker.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Body: body}})
+		want(t, run(t, p, said("t", body)), model.Effect{Kind: model.EffectSend, Conversation: "c-1", Message: broker.Outgoing{Body: body}})
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/sdks/testdata/cost/go/triage"
 )
@@ -138,9 +139,9 @@ func least(n int, f func()) float64 {
 
 // attempt makes one attempt and looks at what came out.
 func attempt(b *testing.B, p *guest.Plugin, body []byte, want string) {
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, MessageSeq: -1, Body: body}}}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, MessageSeq: -1, Body: body}}}
 	r := p.Run(b.Context(), &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now, Effects: shop{}})
-	if e := r.Settlement.Effects; r.Settlement.Verdict != broker.VerdictCommit || (want != "" && string(e[0].Message.Body) != want) {
+	if e := r.Settlement.Effects; r.Settlement.Verdict != model.VerdictCommit || (want != "" && string(e[0].Message.Body) != want) {
 		b.Fatalf("got %+v, want %s", r.Settlement, want)
 	}
 }
@@ -175,7 +176,7 @@ type meeting struct {
 	all *sync.WaitGroup
 }
 
-func (m meeting) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error {
+func (m meeting) CheckEffect(context.Context, *model.Unit, *model.Effect) error {
 	m.all.Done()
 	m.all.Wait()
 	return nil
@@ -191,7 +192,7 @@ func resident(b *testing.B, wasm []byte) float64 {
 	all.Add(crowd)
 	for range crowd {
 		done.Go(func() {
-			unit := &broker.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, MessageSeq: -1, Body: []byte("{}")}}}
+			unit := &model.Unit{ID: 1, Messages: []broker.Message{{Kind: broker.KindApp, MessageSeq: -1, Body: []byte("{}")}}}
 			p.Run(b.Context(), &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now, Effects: meeting{all: &all}})
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 )
 
@@ -21,10 +22,10 @@ type leftWork struct {
 
 // checkFailedWork ends an attempt in each way that spares a warm instance. The next attempt must see none of its work run.
 func checkFailedWork(t *testing.T, wasm []byte, cases []leftWork) {
-	endings := map[string]broker.Verdict{"error": broker.VerdictRollback, "postpone": broker.VerdictPostpone, "deadLetter": broker.VerdictDeadLetter}
+	endings := map[string]model.Verdict{"error": model.VerdictRollback, "postpone": model.VerdictPostpone, "deadLetter": model.VerdictDeadLetter}
 	p := load(t, wasm, guest.Options{Instances: guest.Warm, Capabilities: []guest.Capability{guest.ToDatabase + "shop"}})
 	attempt := func(verb, ending string) host.Result {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(verb, ending)}}
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{plain(verb, ending)}}
 		return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: &slowDatabase{}, IsLastAttempt: neverLast})
 	}
 	for _, c := range cases {
@@ -41,7 +42,7 @@ func checkFailedWork(t *testing.T, wasm []byte, cases []leftWork) {
 	}
 }
 
-func neverLast(context.Context, *broker.Unit) bool { return false }
+func neverLast(context.Context, *model.Unit) bool { return false }
 
 func TestTypeScriptFailedWorkRunsInNoOtherAttempt(t *testing.T) {
 	t.Parallel()

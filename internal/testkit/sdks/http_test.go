@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -40,18 +41,18 @@ func TestHTTP(t *testing.T) {
 		t.Cleanup(client.Close)
 		p := load(t, wasm, guest.Options{HTTP: client, Capabilities: []guest.Capability{guest.ToHTTP + guest.Capability(api.URL)}})
 		answer := broker.Outgoing{Type: "receipt", Body: []byte("POST ping 36 " + strings.Repeat("x", 5000))}
-		want(t, run(t, p, plain("call", api.URL)), broker.Effect{Kind: broker.EffectSendTo, Queue: "own", Message: answer})
+		want(t, run(t, p, plain("call", api.URL)), model.Effect{Kind: model.EffectSendTo, Queue: "own", Message: answer})
 
 		for _, c := range []struct {
 			verb, url    string
-			verdict      broker.Verdict
+			verdict      model.Verdict
 			reason, text string
 		}{
-			{"call", api.URL + "/down", broker.VerdictPostpone, broker.ReasonRemoteUnavailable, "503"},
-			{"call", api.URL + "/drop", broker.VerdictPostpone, broker.ReasonRemoteUnavailable, ""},
-			{"call", api.URL + "/bad", broker.VerdictRollback, broker.ReasonHandlerError, ""},
-			{"call", "https://api.example.invalid/", broker.VerdictRollback, broker.ReasonCapabilityDenied, "http:https://api.example.invalid"},
-			{"postpone", "", broker.VerdictPostpone, broker.ReasonRemoteUnavailable, "postponed"},
+			{"call", api.URL + "/down", model.VerdictPostpone, model.ReasonRemoteUnavailable, "503"},
+			{"call", api.URL + "/drop", model.VerdictPostpone, model.ReasonRemoteUnavailable, ""},
+			{"call", api.URL + "/bad", model.VerdictRollback, model.ReasonHandlerError, ""},
+			{"call", "https://api.example.invalid/", model.VerdictRollback, model.ReasonCapabilityDenied, "http:https://api.example.invalid"},
+			{"postpone", "", model.VerdictPostpone, model.ReasonRemoteUnavailable, "postponed"},
 		} {
 			s := run(t, p, plain(c.verb, c.url)).Settlement
 			if s.Verdict != c.verdict || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) {

@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // numberedPiece is as in testdata/streaming/uploads.
@@ -120,7 +121,7 @@ func TestTypeScriptHasRoomForLargeWork(t *testing.T) {
 		wantSent(t, run(t, p, plain("recursion", "")), "5000,5000")
 	})
 	t.Run("rows beyond 4 MiB", func(t *testing.T) {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain("rows", "")}}
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{plain("rows", "")}}
 		wantSent(t, p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: openBookshop(t)}), "50000,50000,é")
 	})
 }

@@ -13,12 +13,13 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // wantLogged fails unless an attempt committed, and logged one line for each text.
 func wantLogged(t *testing.T, r host.Result, texts ...string) {
 	t.Helper()
-	if r.Settlement.Verdict != broker.VerdictCommit || len(r.Logs) != len(texts) {
+	if r.Settlement.Verdict != model.VerdictCommit || len(r.Logs) != len(texts) {
 		t.Fatalf("logged %v, want a commit with %q; failure: %s", r.Logs, texts, r.Settlement.FailText)
 	}
 	for i, text := range texts {
@@ -55,7 +56,7 @@ func TestTypeScriptLeftovers(t *testing.T) {
 			verb, want string
 			after      time.Duration
 		}{{"cacheLong", "", 0}, {"read", "cached", 59 * time.Minute}, {"read", "expired", 61 * time.Minute}, {"cacheLong", "", 2 * time.Hour}, {"clear", "", 2 * time.Hour}, {"read", "cached", 4 * time.Hour}} {
-			unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(step.verb, "")}}
+			unit := &model.Unit{ID: 1, Messages: []broker.Message{plain(step.verb, "")}}
 			now := func() time.Time { return instant.Add(step.after) }
 			wantSent(t, confined.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, Now: now}), step.want)
 		}

@@ -24,6 +24,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/pgtest"
@@ -113,7 +114,7 @@ func TestTypeScriptLibraries(t *testing.T) {
 			"drizzleTransactions": `[["23505","added","Rollback","NotSupportedError"],[{"ids":[12,13]}]]`,
 			"kysely":              `["23505","AbortedTransactionError",1,[{"list":[1,null],"day":"2026-03-08T00:00:00.000Z","bytes":[{"0":255}]}]]`,
 		} {
-			unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
+			unit := &model.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
 			wantSent(t, p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}), want)
 		}
 	})

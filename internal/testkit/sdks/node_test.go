@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/runner/outbound"
 )
@@ -45,7 +45,7 @@ func TestTypeScriptNodeHTTPCallsThroughTheHost(t *testing.T) {
 		Limits:       guest.Limits{HTTP: outbound.Limits{Time: 2 * time.Second, Response: 1 << 20}},
 	})
 	closed.Close()
-	const postponed, failed = broker.ReasonRemoteUnavailable, broker.ReasonHandlerError
+	const postponed, failed = model.ReasonRemoteUnavailable, model.ReasonHandlerError
 	for _, c := range []struct{ url, options, reason, text string }{
 		{closed.URL, "{}", postponed, "ECONNREFUSED"},
 		{untrusted.URL, "{}", postponed, "UNABLE_TO_VERIFY_LEAF_SIGNATURE"},
@@ -53,7 +53,7 @@ func TestTypeScriptNodeHTTPCallsThroughTheHost(t *testing.T) {
 		{api + "/stream/broken", "{}", postponed, "ECONNRESET GET " + api + ": the response was cut short"},
 		{api + "/silent", `{"method": "PUT", "headers": {"expect": "100-continue"}}`, postponed, "ETIMEDOUT"},
 		{api + "/stream/huge", "{}", failed, "limits.http_response"},
-		{ungranted.URL, "{}", broker.ReasonCapabilityDenied, "http:" + ungranted.URL},
+		{ungranted.URL, "{}", model.ReasonCapabilityDenied, "http:" + ungranted.URL},
 		{untrusted.URL, `{"cert": "pem", "key": "pem"}`, failed, "NotSupportedError The option cert"},
 		{untrusted.URL, `{"agent": {"ca": "pem"}}`, failed, "host.outbound.ca"},
 		{untrusted.URL, `{"rejectUnauthorized": false}`, failed, "rejectUnauthorized"},

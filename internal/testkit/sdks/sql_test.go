@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 )
 
 // echoDatabase answers with its three parameters as one row and a second row of its own, or fails.
@@ -34,8 +35,8 @@ func TestSQL(t *testing.T) {
 			return
 		}
 		p := load(t, wasm, guest.Options{Capabilities: []guest.Capability{guest.ToDatabase + "shop"}})
-		query := func(statement string, db host.SQL) broker.Settlement {
-			unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain("query", statement)}}
+		query := func(statement string, db host.SQL) model.Settlement {
+			unit := &model.Unit{ID: 1, Messages: []broker.Message{plain("query", statement)}}
 			return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}).Settlement
 		}
 		s := query("SELECT $1, $2, $3", echoDatabase{})
@@ -47,11 +48,11 @@ func TestSQL(t *testing.T) {
 			t.Errorf("%s\n%s", s.FailText, diff)
 		}
 		for statement, want := range map[string]string{"SELECT (": "syntax error (SQLSTATE 42601)", "END": "not allowed"} {
-			if s := query(statement, echoDatabase{}); s.Verdict != broker.VerdictRollback || !strings.Contains(s.FailText, want) {
+			if s := query(statement, echoDatabase{}); s.Verdict != model.VerdictRollback || !strings.Contains(s.FailText, want) {
 				t.Errorf("%s: got verdict %d, %q", statement, s.Verdict, s.FailText)
 			}
 		}
-		if s := query("SELECT 1", nil); s.FailReason != broker.ReasonCapabilityDenied {
+		if s := query("SELECT 1", nil); s.FailReason != model.ReasonCapabilityDenied {
 			t.Errorf("without a database: %s, %s", s.FailReason, s.FailText)
 		}
 	})

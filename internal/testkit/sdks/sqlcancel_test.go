@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 )
 
@@ -39,7 +40,7 @@ func (d *slowDatabase) Query(ctx context.Context, s *host.SQLStatement) (*host.S
 func wantSQLOutcomes(t *testing.T, wasm []byte, want string) {
 	t.Helper()
 	p := load(t, wasm, guest.Options{Capabilities: []guest.Capability{guest.ToDatabase + "shop"}, Limits: guest.Limits{Time: 20 * time.Second}})
-	db, unit := &slowDatabase{}, &broker.Unit{ID: 1, Messages: []broker.Message{plain("", "")}}
+	db, unit := &slowDatabase{}, &model.Unit{ID: 1, Messages: []broker.Message{plain("", "")}}
 	s := p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}).Settlement
 	if !strings.Contains(s.FailText, want) || db.running.Load() != 0 {
 		t.Errorf("got %q, want %q; %d statements are still running", s.FailText, want, db.running.Load())

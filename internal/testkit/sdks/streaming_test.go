@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/redistest"
 )
@@ -75,7 +75,7 @@ func TestResponsesStreamIntoGoAndTypeScript(t *testing.T) {
 				defer open.Add(-1)
 				writeStream(w, r)
 			}), guest.Options{Limits: guest.Limits{Memory: 64 << 20, Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute}}})
-			const postponed, failed = broker.ReasonRemoteUnavailable, broker.ReasonHandlerError
+			const postponed, failed = model.ReasonRemoteUnavailable, model.ReasonHandlerError
 			for _, c := range []struct{ verb, path, reason, text, spanError string }{
 				{"first", "endless", "", "first", ""},
 				{"first", "gzip", "", "first", ""},
@@ -117,7 +117,7 @@ func TestAnExplicitResponseLimitBoundsAWholeStream(t *testing.T) {
 	limits := guest.Limits{Time: time.Minute, HTTP: outbound.Limits{Time: time.Minute, Response: outbound.DefaultLimits.Response}}
 	p, api := loadCaller(t, "testdata/streaming/typescript", http.HandlerFunc(writeStream), guest.Options{Limits: limits})
 	r := run(t, p, plain("count", api+"/bomb"))
-	if s := r.Settlement; s.FailReason != broker.ReasonHandlerError || !strings.Contains(s.FailText, "limits.http_response") || r.Calls[0].ErrorType != "too_large" {
+	if s := r.Settlement; s.FailReason != model.ReasonHandlerError || !strings.Contains(s.FailText, "limits.http_response") || r.Calls[0].ErrorType != "too_large" {
 		t.Errorf("got %s: %s, and the spans %v", s.FailReason, s.FailText, r.Calls)
 	}
 }

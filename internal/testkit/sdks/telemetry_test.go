@@ -14,6 +14,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/runner/outbound"
@@ -77,7 +78,7 @@ func TestTypeScriptOpenTelemetry(t *testing.T) {
 		m, db := plain(messageType, api.URL), &spantext.Database{}
 		m.Properties = map[string]string{"baggage": "customer=c%201,malformed"}
 		res := p.Run(t.Context(), &host.Invocation{
-			Queue: "orders", Unit: &broker.Unit{Messages: []broker.Message{m}}, Attempt: 1, SQL: db,
+			Queue: "orders", Unit: &model.Unit{Messages: []broker.Message{m}}, Attempt: 1, SQL: db,
 			Trace: host.Traceparent("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00"), // not sampled
 		})
 		res.Statements = db.Statements

@@ -20,6 +20,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/postgres"
@@ -93,9 +94,9 @@ func (stock) Peek(_ context.Context, path string, from int64, limit int) (found 
 	return found, nil
 }
 
-func (stock) Retained(_ context.Context, handle string) (kept []broker.RetainedMessage, _ error) {
+func (stock) Retained(_ context.Context, handle string) (kept []model.RetainedMessage, _ error) {
 	for _, status := range []int{0, 1, 3} {
-		kept = append(kept, broker.RetainedMessage{Message: broker.Message{Body: []byte(handle)}, RetainedStatus: status})
+		kept = append(kept, model.RetainedMessage{Message: broker.Message{Body: []byte(handle)}, RetainedStatus: status})
 	}
 	return kept, nil
 }
@@ -110,7 +111,7 @@ func traced(t *testing.T, r host.Result) string {
 	}
 	span := telemetry.Observer().Attempt(&host.Attempt{Queue: "orders", Number: 1, Unit: r.Settlement.Unit, Start: instant})
 	span.Ran(&r)
-	span.Settled(host.Settled{Consequence: broker.RolledBack, Start: instant, End: instant})
+	span.Settled(host.Settled{Consequence: model.RolledBack, Start: instant, End: instant})
 	var text strings.Builder
 	err = telemetry.Shutdown(t.Context())
 	for _, id := range printer.Traces(r.Settlement.Unit.Messages[0].MessageID) {
@@ -131,27 +132,27 @@ func TestTypeScriptRuntime(t *testing.T) {
 		Peeker:       stock{}, Retainer: stock{},
 	})
 	query := func(verb string, db host.SQL) host.Result {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
 		return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db})
 	}
 
 	t.Run("each failure has its own reason", func(t *testing.T) {
 		stoppedAt := map[string]string{"loop": "ask the operator to\n    at loop\n    at <anonymous> (handler.ts:", "memory": "at memory (handler.ts:34)", "hangs": "at hangs (handler.ts:"}
 		for _, c := range []struct{ verb, reason, text string }{
-			{"throws", broker.ReasonHandlerError, "TypeError at handler.ts:16: no stock"},
-			{"recursion", broker.ReasonStackOverflow, "stack overflow"},
-			{"rejection", broker.ReasonHandlerError, "unhandled promise rejection: Error at handler.ts:20: forgotten"},
-			{"stuck", broker.ReasonHandlerError, "never settles"},
-			{"loop", broker.ReasonDeadlineExceeded, "4s"},
-			{"memory", broker.ReasonMemoryLimit, "32 MiB"},
-			{"hangs", broker.ReasonDeadlineExceeded, "4s"},
+			{"throws", model.ReasonHandlerError, "TypeError at handler.ts:16: no stock"},
+			{"recursion", model.ReasonStackOverflow, "stack overflow"},
+			{"rejection", model.ReasonHandlerError, "unhandled promise rejection: Error at handler.ts:20: forgotten"},
+			{"stuck", model.ReasonHandlerError, "never settles"},
+			{"loop", model.ReasonDeadlineExceeded, "4s"},
+			{"memory", model.ReasonMemoryLimit, "32 MiB"},
+			{"hangs", model.ReasonDeadlineExceeded, "4s"},
 		} {
 			result := run(t, p, plain(c.verb, api))
 			if frame := stoppedAt[c.verb]; !strings.Contains(result.Trap, frame) {
 				t.Errorf("%s: the stack is %q, want %q in it", c.verb, result.Trap, frame)
 			}
 			s := result.Settlement
-			if s.Verdict != broker.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) {
+			if s.Verdict != model.VerdictRollback || s.FailReason != c.reason || !strings.Contains(s.FailText, c.text) {
 				t.Errorf("%s: got verdict %d, %q, %q, want a rollback with %q, %q", c.verb, s.Verdict, s.FailReason, s.FailText, c.reason, c.text)
 			}
 		}
@@ -207,8 +208,8 @@ func TestTypeScriptRuntime(t *testing.T) {
 		}
 		event.Subject = "order"
 		want(t, run(t, p, plain("publish", "")),
-			broker.Effect{Kind: broker.EffectSendTo, Queue: "news", Message: event},
-			broker.Effect{Kind: broker.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("published")}})
+			model.Effect{Kind: model.EffectSendTo, Queue: "news", Message: event},
+			model.Effect{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Body: []byte("published")}})
 	})
 	t.Run("peeked and retained messages", func(t *testing.T) {
 		wantSent(t, run(t, p, said("peek", nil)), "stock 7 ready stock,stock 8 ready stock,received c-1,waiting c-1,sent c-1,ERR_INDEX")

@@ -10,6 +10,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
@@ -66,7 +67,7 @@ func TestGoHandlersByTypeArePinnedAndUpgraded(t *testing.T) {
 		x.await(id, `signal "go"`)
 	}
 	next := store(x, bytes.Replace(compiled.Plugin(t, "../testdata/bytype"), []byte("workflow version A"), []byte("workflow version B"), 1))
-	change(x, "switched versions", func(d broker.Deployment) broker.Deployment { return d.Deploy(next) })
+	change(x, "switched versions", func(d model.Deployment) model.Deployment { return d.Deploy(next) })
 	manager := admin.WithPrincipal(x.ctx, api.Principal{Role: api.RoleManage})
 	var upgrade api.JobUpgrade
 	x.eventually("the host to report its new version", func() bool {

@@ -9,6 +9,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 )
@@ -71,9 +72,9 @@ func TestTheChildrenOfAnEndedCanaryKeepTheirAmounts(t *testing.T) {
 	x := newRig(t)
 	pluginHost(x, 'A')
 	v := store(x, module(x, 'D'))
-	change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, 1) })
+	change(x, "started a canary", func(d model.Deployment) model.Deployment { return d.Try(v, 1) })
 	startPayments(x, 3, 2, "charge 25 0", "charge 0")
-	change(x, "", func(d broker.Deployment) broker.Deployment {
+	change(x, "", func(d model.Deployment) model.Deployment {
 		d, _ = d.RollBack("")
 		return d
 	})

@@ -9,6 +9,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/sdk/flow"
 )
@@ -16,7 +17,7 @@ import (
 // onlyJob returns the one job of a queue that has the status, once there is one.
 func (x *rig) onlyJob(queue string, status broker.JobStatus) broker.Job {
 	x.Helper()
-	var page broker.JobPage
+	var page model.JobPage
 	x.eventually(fmt.Sprintf("a %s job on %s", status, queue), func() bool {
 		var err error
 		page, err = x.ListJobs(x.ctx, queue, status, "", 2)

@@ -12,6 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
@@ -98,8 +99,8 @@ func (c confirmation) end(req api.EndDialogRequest) (warning string) {
 	return ended.Warning
 }
 
-func (c confirmation) settle(path string, s broker.Settlement) {
-	got, err := c.Receive(c.ctx, path, broker.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
+func (c confirmation) settle(path string, s model.Settlement) {
+	got, err := c.Receive(c.ctx, path, model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
 	c.check(err)
 	result, err := c.Settle(c.ctx, path, got[0].Token, s)
 	c.check(errors.Join(err, result.Err))
@@ -137,7 +138,7 @@ func TestBothRulesHoldHoweverAMessageOfAWorkflowLeaves(t *testing.T) {
 	}{
 		{"commit", plain, "confirm", nil, nil, completed, "confirm ended"},
 		{"commit with an END", plain, "end", nil, nil, completed, ""},
-		{"commit by a lock token", plain, "confirm", nil, func(c confirmation) { c.settle("kids", broker.Settlement{}) }, completed, "ended"},
+		{"commit by a lock token", plain, "confirm", nil, func(c confirmation) { c.settle("kids", model.Settlement{}) }, completed, "ended"},
 		{"commit despite a time to live", "default_message_time_to_live: 1ms", "confirm", nil, nil, completed, "confirm ended"},
 		{
 			"commit after a pause", plain, "confirm", func(c confirmation) { c.check(c.SetStatus(c.ctx, "kids", broker.QueueDisabled)) },
@@ -181,7 +182,7 @@ func TestBothRulesHoldHoweverAMessageOfAWorkflowLeaves(t *testing.T) {
 		{"max_delivery_count", "max_delivery_count: 2", "poison", nil, nil, "dead-lettered: MaxDeliveryCountExceeded", "127"},
 		{"dead letter of an operator", "on_dead_letter: end", "confirm", nil, confirmation.deadLetter, "dead-lettered: Poison", "127"},
 		{"dead letter by a lock token", plain, "confirm", nil, func(c confirmation) {
-			c.settle("kids", broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Odd"})
+			c.settle("kids", model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Odd"})
 		}, "dead-lettered: Odd", "127"},
 		{"purge", plain, "confirm", nil, func(c confirmation) { c.wantWarning(c.purge("kids").Warning, false) }, "was purged", "127"},
 		{"deletion", plain, "confirm", nil, func(c confirmation) {
@@ -202,14 +203,14 @@ func TestBothRulesHoldHoweverAMessageOfAWorkflowLeaves(t *testing.T) {
 		}, completed, "ended"},
 		{"parked and answered", parks, "confirm", nil, func(c confirmation) {
 			c.deadLetter()
-			c.settle(serviceDLQ, broker.Settlement{Effects: []broker.Effect{{Kind: broker.EffectSend, Conversation: c.service}}})
+			c.settle(serviceDLQ, model.Settlement{Effects: []model.Effect{{Kind: model.EffectSend, Conversation: c.service}}})
 		}, completed, "ended"},
-		{"parked and received", parks, "confirm", nil, func(c confirmation) { c.deadLetter(); c.settle(serviceDLQ, broker.Settlement{}) }, removed, "127"},
+		{"parked and received", parks, "confirm", nil, func(c confirmation) { c.deadLetter(); c.settle(serviceDLQ, model.Settlement{}) }, removed, "127"},
 		{"parked and purged", parks, "confirm", nil, func(c confirmation) { c.deadLetter(); c.purge(serviceDLQ) }, removed, "127"},
 		{"parked and deleted", parks, "confirm", nil, func(c confirmation) { c.deadLetter(); c.check(c.DeleteMessage(c.ctx, serviceDLQ, c.number)) }, removed, "127"},
 		{"parked and discarded", parks, "confirm", nil, func(c confirmation) {
 			c.deadLetter()
-			_, err := c.Discard(c.ctx, serviceDLQ, broker.DeadLetterWalk{Wanted: func(*broker.Message) bool { return true }}, 1)
+			_, err := c.Discard(c.ctx, serviceDLQ, model.DeadLetterWalk{Wanted: func(*broker.Message) bool { return true }}, 1)
 			c.check(err)
 		}, removed, "127"},
 
@@ -227,7 +228,7 @@ func TestBothRulesHoldHoweverAMessageOfAWorkflowLeaves(t *testing.T) {
 		}, "cancelled", ""},
 		{"behind that Error, which is parked and purged", parks, "confirm", nil, func(c confirmation) {
 			c.cancelJob()
-			c.settle("kids", broker.Settlement{Verdict: broker.VerdictDeadLetter, Reason: "Odd"})
+			c.settle("kids", model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Odd"})
 			c.purge(serviceDLQ)
 		}, "cancelled", ""},
 	}
@@ -263,13 +264,13 @@ func TestAWorkflowsErrorEndsItsUnit(t *testing.T) {
 			x.host(parley.Workflow(reserveAndConfirm))
 			c := x.awaitConfirmation("on_dead_letter: continue", "confirm", nil)
 			if isFiled {
-				c.settle("kids", broker.Settlement{Verdict: broker.VerdictRelease})
+				c.settle("kids", model.Settlement{Verdict: model.VerdictRelease})
 			}
 			c.cancelJob()
-			reader, err := x.OpenReader(x.ctx, "kids", broker.ReaderOptions{Slots: 1, Limit: 1})
+			reader, err := x.OpenReader(x.ctx, "kids", model.ReaderOptions{Slots: 1, Limit: 1})
 			x.check(err)
 			defer reader.Close(x.ctx)
-			reply, err := reader.Turn(x.ctx, broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 10})
+			reply, err := reader.Turn(x.ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 10})
 			x.check(err)
 			unit := reply.Units[0].Messages
 			x.equal("the unit has only the Error", len(unit) == 1 && unit[0].Kind == broker.KindError, true)
@@ -282,11 +283,11 @@ func TestAPurgeLeavesTheErrorOfALockedDialog(t *testing.T) {
 	x.config = confirmationConfig
 	x.host(parley.Workflow(reserveAndConfirm))
 	c := x.awaitConfirmation("on_dead_letter: continue", "confirm", nil)
-	held, err := x.Receive(x.ctx, "kids", broker.ReceiveOptions{Max: 1, Top: 1})
+	held, err := x.Receive(x.ctx, "kids", model.ReceiveOptions{Max: 1, Top: 1})
 	x.check(err)
 	c.cancelJob()
 	x.equal("purged", c.purge("kids").Purged, 0)
-	_, err = x.Settle(x.ctx, "kids", held[0].Token, broker.Settlement{})
+	_, err = x.Settle(x.ctx, "kids", held[0].Token, model.Settlement{})
 	x.check(err)
 	x.host(nil, x.bookkeeper())
 	x.dialogsEnd("129")
@@ -297,7 +298,7 @@ func TestAPurgedEndDialogEndsTheServicesSide(t *testing.T) {
 	x.config = confirmationConfig
 	x.host(parley.Workflow(reserveAndConfirm))
 	c := x.awaitConfirmation("on_dead_letter: continue", "confirm", nil)
-	c.settle("kids", broker.Settlement{})
+	c.settle("kids", model.Settlement{})
 	x.await("o", "completed")
 	x.equal("purged", c.purge("kids").Purged, 1)
 	x.dialogsEnd("")
@@ -311,7 +312,7 @@ func TestASendThatCrossesTheServicesEndFailsItsJob(t *testing.T) {
 		_, _ = dialog.Request("", "reserve", flow.Forever)
 		_ = dialog.Send("", "confirm")
 		x.eventually("the service's commit", func() bool { return x.endpoints("kids")[0].Waiting == 0 })
-		x.check(x.End(x.ctx, x.endpoints("kids")[0].Handle, broker.Ending{}, time.Minute)) // after the send's outcome, and before its commit
+		x.check(x.End(x.ctx, x.endpoints("kids")[0].Handle, model.Ending{}, time.Minute)) // after the send's outcome, and before its commit
 		return "confirmed", nil
 	}), x.bookkeeper())
 	x.start("o", `""`)
@@ -328,8 +329,8 @@ func TestASecondReplyDoesNotHideAnUnhandledSend(t *testing.T) {
 	}))
 	x.start("o", `""`)
 	x.await("o", awaitsFlush)
-	reply := broker.Effect{Kind: broker.EffectSend, Conversation: x.endpoints("kids")[0].Handle}
-	confirmation{rig: x}.settle("kids", broker.Settlement{Effects: []broker.Effect{reply, reply}})
+	reply := model.Effect{Kind: model.EffectSend, Conversation: x.endpoints("kids")[0].Handle}
+	confirmation{rig: x}.settle("kids", model.Settlement{Effects: []model.Effect{reply, reply}})
 	x.await("o", "error -8489")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
@@ -124,7 +125,7 @@ func TestADialogCountsWhatADeadLetterDiscards(t *testing.T) {
 		_, err = x.SendOn(x.ctx, own.Handle, broker.Outgoing{})
 		x.check(err)
 	}
-	x.check(x.End(x.ctx, own.Handle, broker.Ending{}, time.Minute))
+	x.check(x.End(x.ctx, own.Handle, model.Ending{}, time.Minute))
 	x.check(x.DeadLetterMessage(x.ctx, "kids", 1, "Poison", ""))
 	x.equal("skipped", x.skippedByService(), 3)
 }
@@ -207,7 +208,7 @@ func TestAnUnreadErrorAfterTheReplyOfADialogFailsItsJob(t *testing.T) {
 	x.hostWithWarehouse(x.order)
 	x.start("o", `"lamp"`)
 	x.await("o", `waiting: signal "paid"`)
-	x.check(x.End(x.ctx, x.endpoints("kids")[0].Handle, broker.Ending{Code: 410, Text: "the hold has expired"}, time.Minute))
+	x.check(x.End(x.ctx, x.endpoints("kids")[0].Handle, model.Ending{Code: 410, Text: "the hold has expired"}, time.Minute))
 	x.signal("o", "paid", `"yes"`)
 	x.await("o", "error 410: the hold has expired")
 	x.dialogsEnd("undo")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"parley"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/sdk/flow"
 )
@@ -45,10 +45,10 @@ func sendOnSignals(w *flow.Workflow, _ string) (string, error) {
 func TestAMessageThatTheServicesQueueLostFailsItsDialog(t *testing.T) {
 	t.Parallel()
 	const lost = "error 127: queue kids has lost a message of the dialog"
-	end := []broker.Effect{{Kind: broker.EffectEnd}}
+	end := []model.Effect{{Kind: model.EffectEnd}}
 	for name, c := range map[string]struct {
 		handledBefore, isCommitted bool
-		effects                    []broker.Effect
+		effects                    []model.Effect
 		later                      []string
 		job, service               string
 	}{
@@ -63,14 +63,14 @@ func TestAMessageThatTheServicesQueueLostFailsItsDialog(t *testing.T) {
 			x, client := rigWithRedis(t)
 			x.host(parley.Workflow(sendOnSignals))
 			x.start("o", `""`)
-			deliver := func() broker.Delivery {
+			deliver := func() model.Delivery {
 				x.signal("o", "line", `"silence"`)
-				got, err := x.Receive(x.ctx, "kids", broker.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
+				got, err := x.Receive(x.ctx, "kids", model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
 				x.check(err)
 				return got[0]
 			}
 			if c.handledBefore {
-				_, err := x.Settle(x.ctx, "kids", deliver().Token, broker.Settlement{})
+				_, err := x.Settle(x.ctx, "kids", deliver().Token, model.Settlement{})
 				x.check(err)
 			}
 			rewind := x.saveService(client)
@@ -81,7 +81,7 @@ func TestAMessageThatTheServicesQueueLostFailsItsDialog(t *testing.T) {
 			effects, err := x.EncodeEffects(x.ctx, "kids", unit, c.effects)
 			x.check(err)
 			if rewind(); c.isCommitted {
-				_, err := x.ApplyReceipt(x.ctx, "kids", &broker.DatabaseReceipt{Source: "shop", Number: 1, Group: unit.Group, Deadline: time.Now().Add(time.Hour), Effects: effects})
+				_, err := x.ApplyReceipt(x.ctx, "kids", &model.DatabaseReceipt{Source: "shop", Number: 1, Group: unit.Group, Deadline: time.Now().Add(time.Hour), Effects: effects})
 				x.check(err)
 			}
 			for _, line := range append(c.later, "") {
@@ -99,7 +99,7 @@ func TestAReceiptIsWorthKeepingForAnyMessageOfAWorkflow(t *testing.T) {
 	x.config = strings.Replace(warehouseConfig, "retention: on", "retention: off", 1)
 	x.host(parley.Workflow(x.sendAndEnd))
 	x.start("o", `"silence return"`)
-	got, err := x.Receive(x.ctx, "kids", broker.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
+	got, err := x.Receive(x.ctx, "kids", model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
 	x.check(err)
 	effects, err := x.EncodeEffects(x.ctx, "kids", got[0].Unit, nil)
 	x.equal("a commit without effects has one", []any{len(effects) > 0, err}, "[true <nil>]")
@@ -154,7 +154,7 @@ func TestAFlushWithoutAnAnswerPollsItsService(t *testing.T) {
 	c := x.awaitConfirmation("on_dead_letter: continue", "confirm", nil)
 	side := strings.Split(client.HGet(x.ctx, serviceKeys+"cv", c.service).Val(), "|")
 	x.check(client.HSet(x.ctx, serviceKeys+"cv", c.service, strings.Join(side[:8], "|")).Err()) // as an older host writes it
-	c.settle("kids", broker.Settlement{})
+	c.settle("kids", model.Settlement{})
 	job := x.await("o", awaitsFlush)
 	x.check(errors.Join(client.Do(x.ctx, "ZADD", "{default/in}:sch", 1, job.SequenceNumber).Err(), client.HSet(x.ctx, "{default/in}:meta", "nextdue", 1).Err()))
 	_, err := x.Maintain(x.ctx)

@@ -12,6 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/internal/workflow"
@@ -150,7 +151,7 @@ func TestEndingAPoisonedRequestUndoesItsJob(t *testing.T) {
 		job := x.shown("o")
 		dialog, err := admin.New(x.client).Dialog(x.ctx, job.Steps[0].Conversation.ConversationID, 1)
 		x.check(err)
-		x.check(x.End(x.ctx, dialog.FarHandle, broker.Ending{Code: 127, Text: `no "<&>"`}, time.Minute))
+		x.check(x.End(x.ctx, dialog.FarHandle, model.Ending{Code: 127, Text: `no "<&>"`}, time.Minute))
 		x.await("o", `dialog "stock" failed with error 127: no "<&>"`)
 		x.check(x.SetStatus(x.ctx, "kids", broker.QueueActive))
 		x.eventually("the cancelled job's Error", func() bool { return strings.Contains(x.noted(), "129") })
@@ -197,7 +198,7 @@ func TestAFailedDialogThrows(t *testing.T) {
 		own := x.endpoints("in")[0].Handle
 		_, err := x.SendOn(x.ctx, own, broker.Outgoing{})
 		x.equal("an outsider's send is rejected", errors.Is(err, broker.ErrNotForJobs), true)
-		x.check(x.End(x.ctx, own, broker.Ending{Code: 5, Text: "stop"}, time.Minute))
+		x.check(x.End(x.ctx, own, model.Ending{Code: 5, Text: "stop"}, time.Minute))
 		x.await("o", "error 5: stop")
 		x.dialogsEnd("5")
 
@@ -370,7 +371,7 @@ func TestDroppedRepliesLeaveNoMark(t *testing.T) {
 		_, err := x.SendOn(x.ctx, side.Handle, broker.Outgoing{})
 		x.check(err)
 	}
-	x.check(x.End(x.ctx, sides[0].Handle, broker.Ending{Code: 1, Text: "no"}, time.Minute))
+	x.check(x.End(x.ctx, sides[0].Handle, model.Ending{Code: 1, Text: "no"}, time.Minute))
 	redis := server.Client(t)
 	marks := func() int64 { return redis.HLen(x.ctx, "{default/kids}:txd").Val() }
 	x.equal("marks while the replies wait", marks(), 1)

@@ -18,6 +18,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 	"parley/internal/workflow"
@@ -87,20 +88,20 @@ type simulatedJob struct {
 
 	plugin *guest.Plugin
 	now    time.Time
-	unit   *broker.Unit
+	unit   *model.Unit
 
 	pages   [][]byte
-	last    *broker.JournalCommit
-	mail    []broker.JobMail // by time, with that of the future
+	last    *model.JournalCommit
+	mail    []model.JobMail // by time, with that of the future
 	started map[string]bool
-	failure broker.Settlement
+	failure model.Settlement
 }
 
 func (j *simulatedJob) start(c *generatedCase) {
 	for i, s := range c.Signals {
-		j.post(s.At, broker.JobMail{Kind: broker.MailSignal, ID: strconv.Itoa(i), Name: s.Name, Data: s.Value})
+		j.post(s.At, model.JobMail{Kind: model.MailSignal, ID: strconv.Itoa(i), Name: s.Name, Data: s.Value})
 	}
-	j.unit = &broker.Unit{Messages: []broker.Message{{MessageID: "job", JobUID: "1", Body: []byte(strconv.Itoa(c.Seed))}}}
+	j.unit = &model.Unit{Messages: []broker.Message{{MessageID: "job", JobUID: "1", Body: []byte(strconv.Itoa(c.Seed))}}}
 }
 
 func (j *simulatedJob) play(ctx context.Context, c *generatedCase, cold bool) (result []string, err error) {
@@ -108,12 +109,12 @@ func (j *simulatedJob) play(ctx context.Context, c *generatedCase, cold bool) (r
 	m, engine := &j.unit.Messages[0], &workflow.Engine{Store: j}
 	for {
 		s, _, err := engine.Deliver(ctx, workflow.Delivery{
-			Queue: "in", Unit: j.unit, Code: j, Now: j.clock, Check: func(context.Context, *broker.Effect) error { return nil },
+			Queue: "in", Unit: j.unit, Code: j, Now: j.clock, Check: func(context.Context, *model.Effect) error { return nil },
 		})
 		switch {
-		case s.Verdict == broker.VerdictRollback && s.HasOwnLimit:
+		case s.Verdict == model.VerdictRollback && s.HasOwnLimit:
 			m.DeliveryCount, j.failure = 1, s
-		case err != nil || s.Verdict != broker.VerdictCommit:
+		case err != nil || s.Verdict != model.VerdictCommit:
 			return nil, fmt.Errorf("%v %s%s: %w", s.Verdict, s.FailText, s.Description, err)
 		default:
 			if m.DeliveryCount, err = 0, j.commit(s.Effects); err != nil {
@@ -134,23 +135,23 @@ func (j *simulatedJob) play(ctx context.Context, c *generatedCase, cold bool) (r
 
 func (j *simulatedJob) clock() time.Time { return j.now }
 
-func (j *simulatedJob) post(afterMS int64, mail broker.JobMail) {
+func (j *simulatedJob) post(afterMS int64, mail model.JobMail) {
 	mail.At = j.now.Add(time.Duration(afterMS) * time.Millisecond)
 	j.mail = append(j.mail, mail)
-	slices.SortStableFunc(j.mail, func(a, b broker.JobMail) int { return a.At.Compare(b.At) })
+	slices.SortStableFunc(j.mail, func(a, b model.JobMail) int { return a.At.Compare(b.At) })
 }
 
-func (j *simulatedJob) commit(effects []broker.Effect) error {
+func (j *simulatedJob) commit(effects []model.Effect) error {
 	for _, e := range effects {
 		switch id := e.Message.MessageID; {
-		case e.Kind == broker.EffectJournal:
+		case e.Kind == model.EffectJournal:
 			if j.last, j.mail = e.Journal, j.mail[len(e.Journal.Read):]; e.Journal.Page != nil {
 				j.pages = append(j.pages, e.Journal.Page)
 			}
-		case e.Kind != broker.EffectChild:
+		case e.Kind != model.EffectChild:
 			return fmt.Errorf("%s: %s", e.Reason, e.Text)
-		case e.Text == broker.ChildCancel:
-			j.post(0, broker.JobMail{Kind: string(broker.JobCancelled), ID: id})
+		case e.Text == model.ChildCancel:
+			j.post(0, model.JobMail{Kind: string(broker.JobCancelled), ID: id})
 		case !j.started[id]:
 			var work struct {
 				Takes int64
@@ -164,7 +165,7 @@ func (j *simulatedJob) commit(effects []broker.Effect) error {
 			if j.started[id] = true; work.Fails {
 				status = broker.JobFailed
 			}
-			j.post(work.Takes, broker.JobMail{Kind: string(status), ID: id, Data: work.Value})
+			j.post(work.Takes, model.JobMail{Kind: string(status), ID: id, Data: work.Value})
 		}
 	}
 	return nil
@@ -182,8 +183,8 @@ func (j *simulatedJob) awaitDelivery() bool {
 	return !next.IsZero()
 }
 
-func (j *simulatedJob) arrived() []broker.JobMail {
-	return slices.DeleteFunc(slices.Clone(j.mail), func(m broker.JobMail) bool { return m.At.After(j.now) })
+func (j *simulatedJob) arrived() []model.JobMail {
+	return slices.DeleteFunc(slices.Clone(j.mail), func(m model.JobMail) bool { return m.At.After(j.now) })
 }
 
 func (j *simulatedJob) head() broker.JournalHead {
@@ -192,11 +193,11 @@ func (j *simulatedJob) head() broker.JournalHead {
 
 func (j *simulatedJob) QueueClock(context.Context, string) (time.Time, error) { return j.now, nil }
 
-func (j *simulatedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (broker.JournalPart, error) {
-	return broker.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.arrived(), LastReason: j.failure.FailReason, LastText: j.failure.FailText}, nil
+func (j *simulatedJob) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (model.JournalPart, error) {
+	return model.JournalPart{JournalHead: j.head(), Read: j.pages[first:], Mail: j.arrived(), LastReason: j.failure.FailReason, LastText: j.failure.FailText}, nil
 }
 
-func (j *simulatedJob) Run(ctx context.Context, _ string, call *workflow.Call) (broker.Settlement, string) {
+func (j *simulatedJob) Run(ctx context.Context, _ string, call *workflow.Call) (model.Settlement, string) {
 	return j.plugin.Run(ctx, &host.Invocation{Queue: "in", Unit: j.unit, Attempt: 1, Now: j.clock, Workflow: call, Progress: func(takes []byte) {
 		ms, _ := strconv.Atoi(string(takes))
 		j.now = j.now.Add(time.Duration(ms) * time.Millisecond)

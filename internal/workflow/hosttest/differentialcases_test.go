@@ -21,6 +21,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
@@ -217,9 +218,9 @@ type childRunner struct{ host.Runner }
 func (childRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 	var work childWork
 	_ = json.Unmarshal(inv.Unit.Messages[0].Body, &work) // the generator wrote it
-	s := broker.Settlement{Unit: inv.Unit, Effects: []broker.Effect{{Kind: broker.EffectJobResult, Queue: inv.Queue, Value: work.Value}}}
+	s := model.Settlement{Unit: inv.Unit, Effects: []model.Effect{{Kind: model.EffectJobResult, Queue: inv.Queue, Value: work.Value}}}
 	if work.Fails {
-		s = broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictDeadLetter, Reason: "Fails"}
+		s = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictDeadLetter, Reason: "Fails"}
 	}
 	return host.Result{Settlement: s}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
 )
@@ -63,7 +64,7 @@ func (w *simulatedWorker) lease() workflow.Lease {
 	}
 	return workflow.Lease{
 		Queue: "in", Settings: &broker.QueueSettings{}, Unit: w.unit, Now: w.now,
-		Check: func(context.Context, *broker.Effect) error { return nil }, Authorize: func(string) error { return nil },
+		Check: func(context.Context, *model.Effect) error { return nil }, Authorize: func(string) error { return nil },
 	}
 }
 
@@ -76,7 +77,7 @@ func (w *simulatedWorker) run(c *generatedCase, cold bool) (result []string) {
 			round, err = engine.Complete(w.x.ctx, w.lease(), reply)
 		}
 		w.x.check(err)
-		if s := round.Settlement; s.Verdict != broker.VerdictCommit && !s.HasOwnLimit {
+		if s := round.Settlement; s.Verdict != model.VerdictCommit && !s.HasOwnLimit {
 			return []string{s.FailText + s.Description}
 		}
 		w.x.check(w.commit(round.Settlement.Effects))

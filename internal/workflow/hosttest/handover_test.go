@@ -11,6 +11,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/flow"
 )
 
@@ -64,7 +65,7 @@ func TestTheNextJobGetsWhatCameAfterTheLastCheck(t *testing.T) {
 			x.signal("a", "end", "")
 			<-inLastStep
 			x.startAndSignal("a", "early", "add", "4") // and these stay in its mail
-			x.commitEffects(broker.Effect{Kind: broker.EffectSendTo, Queue: "in", Message: broker.Outgoing{MessageID: "a", Body: []byte(`"next"`)}}, addEffect("a", "5", 0))
+			x.commitEffects(model.Effect{Kind: model.EffectSendTo, Queue: "in", Message: broker.Outgoing{MessageID: "a", Body: []byte(`"next"`)}}, addEffect("a", "5", 0))
 			close(release)
 			x.eventually("two jobs", func() bool { return x.jobs("in", broker.JobCompleted) == 2 })
 			x.equal("digests", x.noted(), input+":1 next:2,3,4,5")
@@ -108,8 +109,8 @@ func TestAWorkflowThatNeverReadsWhatItAwaitsDoesNotStartItselfForEver(t *testing
 		if x.check(err); len(locked) == 0 {
 			break
 		}
-		last := &broker.JournalCommit{Page: []byte("p"), Pages: 1, Position: "1.", Digest: "d", Outcome: broker.JobCompleted, Pending: &broker.PendingWork{Signals: []string{"add"}}}
-		_, err = x.Settle(x.ctx, "in", locked[0].Token, broker.Settlement{Unit: locked[0].Unit, Effects: []broker.Effect{{Kind: broker.EffectJournal, Journal: last}}})
+		last := &model.JournalCommit{Page: []byte("p"), Pages: 1, Position: "1.", Digest: "d", Outcome: broker.JobCompleted, Pending: &model.PendingWork{Signals: []string{"add"}}}
+		_, err = x.Settle(x.ctx, "in", locked[0].Token, model.Settlement{Unit: locked[0].Unit, Effects: []model.Effect{{Kind: model.EffectJournal, Journal: last}}})
 		x.check(err)
 	}
 	x.equal("jobs", jobs, 4)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/workflow"
 )
 
@@ -20,12 +21,12 @@ type stepper struct {
 	reads int
 }
 
-func (s *stepper) Locked(ctx context.Context, queue string, tokens []string) ([]broker.Delivery, error) {
+func (s *stepper) Locked(ctx context.Context, queue string, tokens []string) ([]model.Delivery, error) {
 	s.reads++
 	return neverAging(s.TaskBroker.Locked(ctx, queue, tokens))
 }
 
-func (s *stepper) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]broker.Delivery, error) {
+func (s *stepper) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error) {
 	return neverAging(s.TaskBroker.ReceiveWorkflows(ctx, queue, most, wait))
 }
 
@@ -33,7 +34,7 @@ func (s *stepper) ReceiveWorkflows(ctx context.Context, queue string, most int, 
 func (*stepper) QueueClock(context.Context, string) (time.Time, error) { return time.Now(), nil }
 
 // neverAging keeps a slow machine from ending the worker's turn.
-func neverAging(all []broker.Delivery, err error) ([]broker.Delivery, error) {
+func neverAging(all []model.Delivery, err error) ([]model.Delivery, error) {
 	for i := range all {
 		all[i].ReceivedAt = time.Now().Add(time.Hour)
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/flow"
 )
 
@@ -116,7 +117,7 @@ func TestThousandsOfChildrenAreCountedAndBoundAPlan(t *testing.T) {
 	}))
 	x.start("a", "")
 	x.eventually("all children are queued", func() bool { return x.jobs("kids", broker.JobQueued) == children })
-	_, err := x.Receive(x.ctx, "kids", broker.ReceiveOptions{Max: 1, Top: 1})
+	_, err := x.Receive(x.ctx, "kids", model.ReceiveOptions{Max: 1, Top: 1})
 	x.check(err)
 
 	var list string

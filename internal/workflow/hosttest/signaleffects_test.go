@@ -13,6 +13,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/flow"
 )
 
@@ -30,23 +31,23 @@ func collector() parley.Handler {
 }
 
 // commitEffects consumes a message of the queue out with those effects.
-func (x *rig) commitEffects(effects ...broker.Effect) {
+func (x *rig) commitEffects(effects ...model.Effect) {
 	x.Helper()
 	_, err := x.Send(x.ctx, "out", broker.Outgoing{})
 	x.check(err)
-	got, err := x.Receive(x.ctx, "out", broker.ReceiveOptions{Max: 1})
+	got, err := x.Receive(x.ctx, "out", model.ReceiveOptions{Max: 1})
 	x.check(err)
-	result, err := x.Settle(x.ctx, "out", got[0].Token, broker.Settlement{Unit: got[0].Unit, Effects: effects})
+	result, err := x.Settle(x.ctx, "out", got[0].Token, model.Settlement{Unit: got[0].Unit, Effects: effects})
 	x.check(errors.Join(err, result.Err))
 }
 
-func addEffect(id, value string, wait time.Duration) broker.Effect {
+func addEffect(id, value string, wait time.Duration) model.Effect {
 	m := broker.Outgoing{MessageID: id, Body: []byte(strconv.Quote(value)), TTL: wait}
-	return broker.Effect{Kind: broker.EffectSignal, Queue: "in", Text: "add", Message: m}
+	return model.Effect{Kind: model.EffectSignal, Queue: "in", Text: "add", Message: m}
 }
 
-func cancelEffect(id string) broker.Effect {
-	return broker.Effect{Kind: broker.EffectCancelJob, Queue: "in", Message: broker.Outgoing{MessageID: id}}
+func cancelEffect(id string) model.Effect {
+	return model.Effect{Kind: model.EffectCancelJob, Queue: "in", Message: broker.Outgoing{MessageID: id}}
 }
 
 func (x *rig) awaitEarlySignals(want int64) {
@@ -125,7 +126,7 @@ func TestAJobThatWasCancelledBeforeItsStartSaysByWhom(t *testing.T) {
 func TestExpiredSignalsCanBeResubmitted(t *testing.T) {
 	onBothTopologies(t, func(x *rig) {
 		x.host(collector())
-		var effects []broker.Effect
+		var effects []model.Effect
 		for _, value := range strings.Fields("a b c d e f g h i j k end") {
 			effects = append(effects, addEffect("o", value, time.Millisecond))
 		}
@@ -144,7 +145,7 @@ func TestExpiredSignalsCanBeResubmitted(t *testing.T) {
 func TestMoreEarlySignalsThanOneScriptTakesKeepTheirOrder(t *testing.T) {
 	x := newRig(t)
 	x.host(collector())
-	var effects []broker.Effect
+	var effects []model.Effect
 	var want strings.Builder
 	for i := range 500 {
 		effects = append(effects, addEffect("o", strconv.Itoa(i), 0))
@@ -162,7 +163,7 @@ func TestEarlySignalsAreLimitedAuditedPurgedAndDeleted(t *testing.T) {
 	x.host(collector())()
 	large := addEffect("o", strings.Repeat("x", 1500), 0)
 	x.commitEffects(large, large, large)
-	x.equal("reason", x.awaitDeadSignals("out", 1)[0].Dead.Reason, broker.ReasonForwardQuota)
+	x.equal("reason", x.awaitDeadSignals("out", 1)[0].Dead.Reason, model.ReasonForwardQuota)
 	signal := broker.JobSignal{Name: "add", Body: large.Message.Body}
 	_, err := x.client.StartAndSignalJob(x.ctx, "in", broker.Outgoing{MessageID: "p"}, signal)
 	x.equal("a start whose signal does not fit", fmt.Sprint(errors.Is(err, broker.ErrQuota), x.jobs("in", broker.JobQueued)), "true 0")

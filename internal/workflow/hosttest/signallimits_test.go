@@ -7,6 +7,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
@@ -14,7 +15,7 @@ import (
 // flood sends signals named noise until one is rejected, and returns how many were not.
 func (x *rig) flood(id, body string, want error) (accepted int) {
 	x.Helper()
-	for ; accepted <= broker.MaxUnreadSignals; accepted++ {
+	for ; accepted <= model.MaxUnreadSignals; accepted++ {
 		if _, err := x.SignalJob(x.ctx, "in", id, "", broker.JobSignal{Name: "noise", Body: []byte(body)}); err != nil {
 			if !errors.Is(err, want) {
 				x.Fatalf("signal %d: %v, want %v", accepted, err, want)

@@ -12,6 +12,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
 )
@@ -61,7 +62,7 @@ func TestAFailedStepRollsBackAndItsLastErrorUndoesTheWorkflowBackwards(t *testin
 	}))
 	x.start("o", "false")
 	job := x.await("o", `failed: step "charge" failed: declined 5`)
-	x.equal("reason", []any{job.Reason, job.DeadLettered}, []any{broker.ReasonWorkflowFailed, false})
+	x.equal("reason", []any{job.Reason, job.DeadLettered}, []any{model.ReasonWorkflowFailed, false})
 	x.equal("steps", x.noted(), "reserve refund release")
 	x.equal("timeline", x.timeline("o"), "step reserve completed; step charge failed; undo refund completed; undo release completed")
 	x.start("o", "true")
@@ -210,7 +211,7 @@ func TestSignalsWaitInOrderAndCountByWhenTheyCame(t *testing.T) {
 
 	stop()
 	x.start("flooded", "0")
-	for range broker.MaxUnreadSignals {
+	for range model.MaxUnreadSignals {
 		x.signal("flooded", "other", "")
 	}
 	_, err = x.SignalJob(x.ctx, "in", "flooded", "", broker.JobSignal{Name: "vote"})
@@ -292,7 +293,7 @@ func TestMisuseNamesTheStepAndTheRemedy(t *testing.T) {
 		})
 		switch misuse {
 		case "entries":
-			for range broker.MaxJournalEntries {
+			for range model.MaxJournalEntries {
 				w.Undo("another", nil)
 			}
 		case "bytes":
@@ -365,7 +366,7 @@ func TestExternalConsumersCannotTakeTheStepsOfAWorkflow(t *testing.T) {
 	x.host(parley.Workflow(func(w *flow.Workflow, _ any) (string, error) { return awaitSignal(w, "go"), nil }))
 	x.start("o", "")
 	x.await("o", "waiting")
-	_, err := x.Receive(x.ctx, "in", broker.ReceiveOptions{Max: 1})
+	_, err := x.Receive(x.ctx, "in", model.ReceiveOptions{Max: 1})
 	x.equal("a receive", errors.Is(err, broker.ErrNotForJobs), true)
 }
 

@@ -9,6 +9,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 )
@@ -31,7 +32,7 @@ func childOf(x *rig, parent string, status broker.JobStatus) (id string) {
 }
 
 func rollBack(x *rig) {
-	change(x, "switched versions", func(d broker.Deployment) broker.Deployment {
+	change(x, "switched versions", func(d model.Deployment) model.Deployment {
 		d, _ = d.RollBack("")
 		return d
 	})
@@ -69,7 +70,7 @@ func TestATreeUnderACanaryRunsOneVersion(t *testing.T) {
 	x := newRig(t)
 	pluginHost(x, 'A')
 	v := store(x, module(x, 'B'))
-	change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, 0.5) })
+	change(x, "started a canary", func(d model.Deployment) model.Deployment { return d.Try(v, 0.5) })
 	results := map[string]bool{}
 	for i := range 30 {
 		x.start(fmt.Sprint(i), "tree plain")

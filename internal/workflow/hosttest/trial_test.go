@@ -6,6 +6,7 @@ import (
 
 	"parley/admin"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -15,7 +16,7 @@ func TestATrialCountsEachWorkflowOnceByHowItStands(t *testing.T) {
 	stop := pluginHost(x, 'A')
 	waiting(x, "older", "fatal")
 	v := store(x, module(x, 'B'))
-	change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, 1) })
+	change(x, "started a canary", func(d model.Deployment) model.Deployment { return d.Try(v, 1) })
 	want := func(units, failed, waiting int64) {
 		x.Helper()
 		x.eventually(fmt.Sprint("the counts ", units, failed, waiting), func() bool {

@@ -16,6 +16,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 )
@@ -30,7 +31,7 @@ func (x *rig) hostWithPluginOn(queue string, handlers ...parley.Handler) {
 
 func (x *rig) startCanary(share float64) {
 	v := store(x, module(x, 'B'))
-	change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, share) })
+	change(x, "started a canary", func(d model.Deployment) model.Deployment { return d.Try(v, share) })
 }
 
 func (x *rig) awaitTrial(holds func(api.Trial) bool) {
@@ -99,15 +100,15 @@ func TestATrialCountsTheErrorsOfAServicesCallers(t *testing.T) {
 			x.signal("completed", "paid", `"yes"`)
 			x.cancel("cancelled")
 			x.eventually("three ends", func() bool { return len(x.endpoints("kids")) == 1 })
-			counts := func(want broker.Tally) func(api.Trial) bool {
+			counts := func(want model.Tally) func(api.Trial) bool {
 				return func(t api.Trial) bool {
-					return want == broker.Tally{Units: t.Units + t.KeptUnits, Failed: t.Failed + t.KeptFailed}
+					return want == model.Tally{Units: t.Units + t.KeptUnits, Failed: t.Failed + t.KeptFailed}
 				}
 			}
-			x.awaitTrial(counts(broker.Tally{Units: 4})) // three requests and an EndDialog
+			x.awaitTrial(counts(model.Tally{Units: 4})) // three requests and an EndDialog
 			x.awaitTrial(func(t api.Trial) bool { return t.Requests+t.KeptRequests == 3 && t.Unanswered+t.KeptUnanswered == 0 })
 			x.signal("failed", "paid", `"no"`)
-			x.awaitTrial(counts(broker.Tally{Units: 5, Failed: 1}))
+			x.awaitTrial(counts(model.Tally{Units: 5, Failed: 1}))
 			if version == "canary" {
 				x.awaitTrial(func(t api.Trial) bool { return t.Failed == 1 })
 				x.awaitFailure("error 128: job failed has failed")

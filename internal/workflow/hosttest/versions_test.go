@@ -12,7 +12,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
 )
@@ -33,7 +33,7 @@ func pluginHost(x *rig, version byte, keys ...string) (stop func()) {
 }
 
 // change changes the deployment, and waits until the host has logged that once more, unless it is empty.
-func change(x *rig, logs string, edit func(broker.Deployment) broker.Deployment) {
+func change(x *rig, logs string, edit func(model.Deployment) model.Deployment) {
 	before := strings.Count(x.logged(), logs)
 	x.eventually("the change", func() bool {
 		d, err := x.Deployment(x.ctx, "p")
@@ -44,15 +44,15 @@ func change(x *rig, logs string, edit func(broker.Deployment) broker.Deployment)
 	x.eventually(logs, func() bool { return logs == "" || strings.Count(x.logged(), logs) > before })
 }
 
-func store(x *rig, code []byte) broker.DeployedVersion {
+func store(x *rig, code []byte) model.DeployedVersion {
 	digest, err := x.StoreModule(x.ctx, code)
 	x.check(err)
-	return broker.DeployedVersion{Digest: digest}
+	return model.DeployedVersion{Digest: digest}
 }
 
 func deploy(x *rig, version byte) {
 	v := store(x, module(x, version))
-	change(x, "switched versions", func(d broker.Deployment) broker.Deployment { return d.Deploy(v) })
+	change(x, "switched versions", func(d model.Deployment) model.Deployment { return d.Deploy(v) })
 	x.eventually("the host to report its version", func() bool { // as parley plugin deploy waits
 		plugins, err := admin.New(x.client).Plugins(x.ctx)
 		x.check(err)
@@ -129,11 +129,11 @@ func TestEndingACanaryMovesOnlyTheJobsThatReplayOnTheStableVersion(t *testing.T)
 	pluginHost(x, 'A')
 	for canary, want := range map[byte]string{'R': "RR", 'B': "BA"} {
 		v := store(x, module(x, canary))
-		change(x, "started a canary", func(d broker.Deployment) broker.Deployment { return d.Try(v, 0.5) })
+		change(x, "started a canary", func(d model.Deployment) model.Deployment { return d.Try(v, 0.5) })
 		for i := range 40 {
 			waiting(x, fmt.Sprint(i), "")
 		}
-		change(x, "", func(d broker.Deployment) broker.Deployment {
+		change(x, "", func(d model.Deployment) model.Deployment {
 			d, _ = d.RollBack("")
 			return d
 		})

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -138,7 +138,7 @@ func TestTwinsDoNotPassEachOtherTheKeysOfADialog(t *testing.T) {
 
 func TestAJobWithoutMarksHasKeysByNumber(t *testing.T) {
 	got := startBranches("", "", []string{"step charge", "step ship"}).finish(0, 0)
-	if want := broker.IdempotencyKey("seed", "2", "ship"); got["step ship"] != want {
+	if want := model.IdempotencyKey("seed", "2", "ship"); got["step ship"] != want {
 		t.Errorf("got %v, want %s for the second step", got, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -151,7 +152,7 @@ func (j *Journal) closeDialogStep(index int) {
 	}
 	dialog.sent, dialog.unanswered, dialog.IsHandled = dialog.sent+1, dialog.unanswered+1, false
 	if dialog.ID == "" { // it is the same if Redis loses this commit, unless the request differs
-		dialog.ID = "00000000" + broker.IdempotencyKey(j.Key(outcome.Command), "dialog", string(step.Data))[8:]
+		dialog.ID = "00000000" + model.IdempotencyKey(j.Key(outcome.Command), "dialog", string(step.Data))[8:]
 	}
 }
 

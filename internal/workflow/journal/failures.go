@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // StepFailures counts the attempts at one step of a worker. Parallel steps share a message, so its count cannot serve.
@@ -41,7 +41,7 @@ const crashesOfACulprit = 3
 func (j *Journal) KillsItsWorker() bool {
 	return len(j.Failures) > 0 && slices.ContainsFunc(j.WantedSteps(), func(n int) bool {
 		failures := j.Failures[n]
-		return failures.Counted >= crashesOfACulprit && bytes.HasPrefix(j.Entries[failures.last].Data, []byte(broker.ReasonLeaseLost+":"))
+		return failures.Counted >= crashesOfACulprit && bytes.HasPrefix(j.Entries[failures.last].Data, []byte(model.ReasonLeaseLost+":"))
 	})
 }
 
@@ -86,7 +86,7 @@ func (j *Journal) ParkedBy() (failure *Entry) {
 	for _, n := range j.WantedSteps() {
 		switch last := j.Failures[n].last; {
 		case last == 0:
-		case j.Entries[last].ParkReason() == broker.ReasonInvalidResult:
+		case j.Entries[last].ParkReason() == model.ReasonInvalidResult:
 			return &j.Entries[last]
 		case failure == nil && j.Entries[last].ParkReason() != "":
 			failure = &j.Entries[last]

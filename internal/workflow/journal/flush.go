@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -59,7 +59,7 @@ func (j *Journal) AskForFlushes() string {
 // mailHandled is the kind of mail with which a service answers. It has the dialog's name, and the number of handled messages.
 const mailHandled = "handled"
 
-func (j *Journal) noteHandled(m *broker.JobMail) {
+func (j *Journal) noteHandled(m *model.JobMail) {
 	if dialog := j.dialogs[m.Name]; dialog != nil {
 		handled, _ := strconv.Atoi(string(m.Data)) // a damaged one leaves it to the poll
 		dialog.IsHandled = dialog.IsHandled || handled >= dialog.sent
@@ -77,7 +77,7 @@ func (d *Dialog) firstUnhandled(key string) int {
 }
 
 // checkedReply returns the data of a signal. It turns a service's EndDialog into an Error if that has crossed or overtaken a send.
-func (j *Journal) checkedReply(m *broker.JobMail) []byte {
+func (j *Journal) checkedReply(m *model.JobMail) []byte {
 	dialog := j.dialogs[m.Name]
 	if dialog == nil || dialog.firstUnhandled(m.ID) == 0 {
 		return m.Data

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // These begin the notes that the engine adds to the error of a step whose result could not be stored. A plugin's failed step writes
@@ -29,7 +30,7 @@ func RanWithoutResult(step *api.JobStep) bool {
 
 // invalidResultOf returns the error of an open step that ran without a result, or "".
 func (j *Journal) invalidResultOf(n int, job *broker.Job) string {
-	if last := &j.Entries[j.Failures[n].last]; j.Failures[n].Tries > 0 && last.ParkReason() == broker.ReasonInvalidResult {
+	if last := &j.Entries[j.Failures[n].last]; j.Failures[n].Tries > 0 && last.ParkReason() == model.ReasonInvalidResult {
 		return string(withoutSupplyNote(last.Data))
 	}
 	if strings.Contains(job.Error, j.Command(n).String()+": ") && strings.Contains(job.Error, RanNote) {

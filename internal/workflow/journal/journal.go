@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -53,7 +54,7 @@ type Command struct {
 // New returns an empty journal for a job.
 func New(jobID string) *Journal { return &Journal{JobID: jobID} }
 
-// Position identifies the commit up to which j was read, for broker.Workflows.PinJob.
+// Position identifies the commit up to which j was read, for model.Workflows.PinJob.
 func (j *Journal) Position() string { return j.Head.Position }
 
 // Command returns the entry of command n, counted from 1.
@@ -232,7 +233,7 @@ func (j *Journal) Restarted(now int64) *Journal {
 	next := New(j.JobID)
 	next.Add(Entry{
 		Kind: KindStart, At: now, Name: WithMessageType(messageType, strings.Join(keys, " ")),
-		Text: broker.IdempotencyKey(j.Entries[j.Seed].KeySeed(), "restart", signalsText(j.keys.signals)), Data: j.Entries[j.End].Data,
+		Text: model.IdempotencyKey(j.Entries[j.Seed].KeySeed(), "restart", signalsText(j.keys.signals)), Data: j.Entries[j.End].Data,
 	})
 	for _, signal := range j.Unread {
 		if !j.Entries[signal].IsDialog() {

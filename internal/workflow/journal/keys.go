@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"strconv"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // After Redis loses writes, a function makes its calls again, and parallel branches may reach them in another order. So a key hashes a call's
@@ -154,7 +154,7 @@ func (j *Journal) Key(n int) string {
 	if id := &c.identity; id.occurrence != 0 {
 		place = KindNames[e.Kind] + " " + strconv.Itoa(id.occurrence) + " " + strconv.FormatUint(id.order, 36) + signalsText(id.signals)
 	}
-	return broker.IdempotencyKey(j.Entries[c.seed].KeySeed(), place, e.Name)
+	return model.IdempotencyKey(j.Entries[c.seed].KeySeed(), place, e.Name)
 }
 
 // sharesFirstKey reports whether the first two calls of a name are in different branches, either of which could have got the first one's key.

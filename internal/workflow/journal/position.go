@@ -20,7 +20,7 @@ type Position struct {
 	Flushes string
 }
 
-// StoredPosition is all that broker.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
+// StoredPosition is all that model.JournalCommit.Position holds before its Trace. The text has the five numbers of Position, and then parts that
 // begin with a capital letter. A dot follows each.
 type StoredPosition struct {
 	Position

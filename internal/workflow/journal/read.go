@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
-// Store is the part of broker.Workflows that has the journals.
+// Store is the part of model.Workflows that has the journals.
 type Store interface {
-	// ReadJournal is as in broker.Workflows.
-	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (broker.JournalPart, error)
+	// ReadJournal is as in model.Workflows.
+	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (model.JournalPart, error)
 }
 
 // Read returns the journal of a job. It fails with broker.ErrUnknownJob if the job has none.
@@ -23,7 +23,7 @@ func Read(ctx context.Context, store Store, queue, id, uid string) (*Journal, er
 const maxRereads = 5
 
 // CatchUp adds the pages that j lacks, or replaces it if it is of another history. It returns the last part that it read.
-func CatchUp(ctx context.Context, store Store, j *Journal, queue, uid string, mail bool) (*Journal, broker.JournalPart, error) {
+func CatchUp(ctx context.Context, store Store, j *Journal, queue, uid string, mail bool) (*Journal, model.JournalPart, error) {
 	for rereads := 0; rereads < maxRereads; {
 		part, err := store.ReadJournal(ctx, queue, uid, j.Pages, mail)
 		continues := true
@@ -42,5 +42,5 @@ func CatchUp(ctx context.Context, store Store, j *Journal, queue, uid string, ma
 			j, rereads = New(j.JobID), rereads+1
 		}
 	}
-	return nil, broker.JournalPart{}, fmt.Errorf("%w: its pages do not follow each other", errDamaged)
+	return nil, model.JournalPart{}, fmt.Errorf("%w: its pages do not follow each other", errDamaged)
 }

@@ -10,12 +10,13 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
 // Rerun is a valid request to start a finished job again.
 type Rerun struct {
-	Request broker.JobRerun
+	Request model.JobRerun
 
 	job       *broker.Job
 	old, next *Journal // nil without a journal, and for a rerun from the start
@@ -26,7 +27,7 @@ func Exists(job *broker.Job) bool { return job.Version+job.RerunFrom != "" }
 
 // NewRerun checks opt against a job, read with its input, and its journal. That may be nil unless the job has one and opt names a step.
 func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, error) {
-	r := &Rerun{Request: broker.JobRerun{Key: opt.Key, From: opt.From, Input: opt.Input}, job: job, old: history}
+	r := &Rerun{Request: model.JobRerun{Key: opt.Key, From: opt.From, Input: opt.Input}, job: job, old: history}
 	switch {
 	case job.DeadLettered && opt.Input != nil && Exists(job):
 		return nil, broker.ErrJobStatus.With("job %q has a dead letter. To correct its input, cancel it and repeat this; "+
@@ -70,7 +71,7 @@ func NewRerun(job *broker.Job, history *Journal, opt api.RerunOptions) (*Rerun, 
 	page := next.Seal(len(next.Entries))
 	position := Position{Stamp: next.Stamp, Behind: true}
 	r.next = next
-	r.Request.Journal = &broker.JournalCommit{Page: page, Pages: 1, Bytes: next.Bytes, Signals: len(next.Unread), Position: position.Encode(next)}
+	r.Request.Journal = &model.JournalCommit{Page: page, Pages: 1, Bytes: next.Bytes, Signals: len(next.Unread), Position: position.Encode(next)}
 	return r, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -15,7 +16,7 @@ const (
 
 // InputType returns the number of the start entry of m.
 func InputType(m *broker.Message) int64 {
-	if broker.IsAmbiguousText(m.ContentType, m.Body) {
+	if model.IsAmbiguousText(m.ContentType, m.Body) {
 		return textInput
 	}
 	return 0
@@ -30,7 +31,7 @@ func TypedResult(outcome *Entry, result []byte) []byte {
 }
 
 // childOutcome returns the end of the child of command n as an entry.
-func childOutcome(n int, m *broker.JobMail) Entry {
+func childOutcome(n int, m *model.JobMail) Entry {
 	e := Entry{At: m.At.UnixMilli(), Command: n, Data: m.Data}
 	switch broker.JobStatus(m.Kind) {
 	case broker.JobCompleted:

@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // StepResultLoss says what a result for the step of a parked job would leave undone, as the rest of a sentence that begins with "this".
 // It is "" if that is nothing. It is not certain if the worker did not report the messages of the failed step.
 func StepResultLoss(job *api.Job) (loss string, isCertain bool) {
-	isParked := job.Error != nil && job.Error.Code == broker.ReasonInvalidResult && job.Retryable && !job.Cancelling
+	isParked := job.Error != nil && job.Error.Code == model.ReasonInvalidResult && job.Retryable && !job.Cancelling
 	if !isParked {
 		return "", false
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestStepResultLossReadsTheErrorsOfOlderHosts(t *testing.T) {
@@ -18,7 +18,7 @@ func TestStepResultLossReadsTheErrorsOfOlderHosts(t *testing.T) {
 		{", and has had its effect, except for any messages that it gave to Parley", "whether there were any", false},
 		{", and its calls have had their effect", "", false},
 	} {
-		job := api.Job{Retryable: true, Error: &api.JobError{Code: broker.ReasonInvalidResult, Message: `step "a": a Set. The step's body ran` + c.note}}
+		job := api.Job{Retryable: true, Error: &api.JobError{Code: model.ReasonInvalidResult, Message: `step "a": a Set. The step's body ran` + c.note}}
 		loss, isCertain := StepResultLoss(&job)
 		if !strings.HasSuffix(loss, c.loss) || (loss == "") != (c.loss == "") || isCertain != c.isCertain {
 			t.Errorf("%q gives %q, %v", c.note, loss, isCertain)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // These begin the key of a signal; see job/jobsignal.lua.
@@ -65,11 +66,11 @@ func (j *Journal) drainedMarks() (marks []string) {
 
 // ReturnUnread returns effects that resend the unread signals from handlers, webhooks and starts, because the job is ending. They become dead
 // letters, except those of a start whose name is in drained.
-func (j *Journal) ReturnUnread(queue string, drained []string) []broker.Effect {
-	var unwanted, late []broker.Effect
+func (j *Journal) ReturnUnread(queue string, drained []string) []model.Effect {
+	var unwanted, late []model.Effect
 	for _, index := range j.Unread {
 		signal := &j.Entries[index]
-		effect := broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: signal.Name, Message: broker.Outgoing{MessageID: j.JobID, Body: signal.Data}}
+		effect := model.Effect{Kind: model.EffectSignal, Queue: queue, Text: signal.Name, Message: broker.Outgoing{MessageID: j.JobID, Body: signal.Data}}
 		switch key := signal.SignalKey(); {
 		case strings.HasPrefix(key, cameWithStart) && slices.Contains(drained, signal.Name):
 			effect.Message.Properties = map[string]string{returnedProperty: key}

@@ -6,14 +6,15 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
 // AddSignals records the signals that j does not have yet. It returns the outcomes of open children, which wait for their turn.
-func (j *Journal) AddSignals(mail []broker.JobMail) (children []Entry) {
+func (j *Journal) AddSignals(mail []model.JobMail) (children []Entry) {
 	for i := range mail {
 		switch m := &mail[i]; {
-		case m.Kind == broker.MailSignal && !j.hasSignal(m.ID):
+		case m.Kind == model.MailSignal && !j.hasSignal(m.ID):
 			j.Add(Entry{Kind: KindSignal, At: m.At.UnixMilli(), Name: m.Name, Text: m.ID, Data: j.checkedReply(m)})
 		case m.Kind == mailHandled:
 			j.noteHandled(m)
@@ -116,8 +117,8 @@ func Earlier(a, b int64) int64 {
 }
 
 // PendingWork returns the next step and the awaited signals, each name once.
-func (j *Journal) PendingWork() *broker.PendingWork {
-	var pending broker.PendingWork
+func (j *Journal) PendingWork() *model.PendingWork {
+	var pending model.PendingWork
 	if n := j.NextStep(); n != 0 {
 		pending.Step = broker.WorkflowStep{Kind: KindNames[j.Command(n).Kind], Name: j.Command(n).Label()}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/plugins/examples/internal/exampletest"
 )
 
@@ -18,7 +18,7 @@ func TestWebhooks(t *testing.T) {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
 	p := exampletest.Load(t)
-	count := make(map[broker.Verdict]int)
+	count := make(map[model.Verdict]int)
 	for _, file := range files {
 		body, err := os.ReadFile(file)
 		if err != nil {
@@ -28,9 +28,9 @@ func TestWebhooks(t *testing.T) {
 		s := exampletest.Run(t, p, body, map[string]string{"event": event})
 		count[s.Verdict]++
 		switch s.Verdict {
-		case broker.VerdictCommit:
+		case model.VerdictCommit:
 			wantTriaged(t, file, event, body, s)
-		case broker.VerdictDeadLetter:
+		case model.VerdictDeadLetter:
 			if s.Reason != "NoRepository" || !strings.Contains(s.Description, event) || len(s.Effects) != 0 {
 				t.Errorf("%s: %+v", file, s)
 			}
@@ -38,13 +38,13 @@ func TestWebhooks(t *testing.T) {
 			t.Errorf("%s: %+v", file, s)
 		}
 	}
-	if count[broker.VerdictCommit] != 235 || count[broker.VerdictDeadLetter] != 38 {
+	if count[model.VerdictCommit] != 235 || count[model.VerdictDeadLetter] != 38 {
 		t.Errorf("counts by verdict: %v, want 235 commits and 38 dead letters", count)
 	}
 }
 
 // wantTriaged compares what the plugin sent with the body, read the slow way.
-func wantTriaged(t *testing.T, file, event string, body []byte, s broker.Settlement) {
+func wantTriaged(t *testing.T, file, event string, body []byte, s model.Settlement) {
 	t.Helper()
 	var hook map[string]any
 	if err := json.Unmarshal(body, &hook); err != nil {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/go-pdf/fpdf"
 
-	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
@@ -92,7 +92,7 @@ func TestDocumentLibrariesGiveTheirNativeResults(t *testing.T) {
 			check(t, err)
 			result := attempt(t, plugin, library, store.URL)
 			// Other libraries may have filled the instance. A host then delivers the message again, uncounted, to another one.
-			if result.Settlement.Verdict == broker.VerdictRelease {
+			if result.Settlement.Verdict == model.VerdictRelease {
 				result = attempt(t, plugin, library, store.URL)
 			}
 			wantSent(t, result, want)

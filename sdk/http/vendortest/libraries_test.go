@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 	"parley/internal/runner/outbound"
 	"parley/internal/testkit/compiled"
@@ -59,7 +60,7 @@ const defaultMemory = 0
 // attempt delivers a dialog's message, so that a command's output is a reply.
 func attempt(t *testing.T, plugin *guest.Plugin, messageType, body string) host.Result {
 	m := broker.Message{SequenceNumber: 1, Kind: broker.KindApp, Conversation: "c", Type: messageType, Body: []byte(body)}
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{m}}
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{m}}
 	return plugin.Run(t.Context(), &host.Invocation{Queue: "in", Unit: unit, Attempt: 1, Now: time.Now, Effects: anyEffect{}})
 }
 
@@ -67,7 +68,7 @@ func wantSent(t *testing.T, r host.Result, want string) {
 	t.Helper()
 	t.Logf("%d MiB of memory, %d host calls", r.Usage.Memory>>20, r.Usage.HostCalls)
 	s := r.Settlement
-	if s.Verdict != broker.VerdictCommit || len(s.Effects) != 1 {
+	if s.Verdict != model.VerdictCommit || len(s.Effects) != 1 {
 		t.Fatalf("%s: %s; logs: %v", s.FailReason, s.FailText, r.Logs)
 	}
 	if got := string(s.Effects[0].Message.Body); got != want {
@@ -107,7 +108,7 @@ func TestACommandWithEachToolchain(t *testing.T) {
 			plugin, api := load(t, dir, defaultMemory)
 			wantSent(t, attempt(t, plugin, "", api), "from a command")
 			notGranted := startMock(t).URL
-			if s := attempt(t, plugin, "", notGranted).Settlement; s.FailReason != broker.ReasonCapabilityDenied || !strings.Contains(s.FailText, notGranted) {
+			if s := attempt(t, plugin, "", notGranted).Settlement; s.FailReason != model.ReasonCapabilityDenied || !strings.Contains(s.FailText, notGranted) {
 				t.Errorf("without a grant: %s: %s", s.FailReason, s.FailText)
 			}
 		})

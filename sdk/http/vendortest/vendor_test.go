@@ -16,14 +16,15 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
 // anyEffect is a broker that accepts every effect.
 type anyEffect struct{}
 
-func (anyEffect) NewHandle(string) (string, error)                                { return "", broker.ErrNotAvailable }
-func (anyEffect) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
+func (anyEffect) NewHandle(string) (string, error)                              { return "", broker.ErrNotAvailable }
+func (anyEffect) CheckEffect(context.Context, *model.Unit, *model.Effect) error { return nil }
 
 func buildPlugin(t *testing.T) []byte {
 	out := filepath.Join(t.TempDir(), "plugin.wasm")
@@ -73,18 +74,18 @@ func TestStripeAndGitHubClientsWorkOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer plugin.Close(context.Background())
-	attempt := func() broker.Settlement {
-		unit := &broker.Unit{ID: 1, Messages: []broker.Message{{SequenceNumber: 1, Kind: broker.KindApp, Body: []byte("a+b@example.com")}}}
+	attempt := func() model.Settlement {
+		unit := &model.Unit{ID: 1, Messages: []broker.Message{{SequenceNumber: 1, Kind: broker.KindApp, Body: []byte("a+b@example.com")}}}
 		return plugin.Run(t.Context(), &host.Invocation{Queue: "in", Unit: unit, Attempt: 1, Now: time.Now, Effects: anyEffect{}}).Settlement
 	}
 
 	down.Store(true)
-	if s := attempt(); s.Verdict != broker.VerdictPostpone {
+	if s := attempt(); s.Verdict != model.VerdictPostpone {
 		t.Fatalf("during an outage: %+v, want a postponement", s)
 	}
 	down.Store(false)
 	s := attempt()
-	if s.Verdict != broker.VerdictCommit || len(s.Effects) != 1 || string(s.Effects[0].Message.Body) != "a+b@example.com 7 Welcome cus_1" {
+	if s.Verdict != model.VerdictCommit || len(s.Effects) != 1 || string(s.Effects[0].Message.Body) != "a+b@example.com 7 Welcome cus_1" {
 		t.Fatalf("after the outage: %+v", s)
 	}
 	if first, second := <-keys, <-keys; first == "" || first != second {

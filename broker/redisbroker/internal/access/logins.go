@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // sessionsPerToken is more than a person has, since a team may share a token.
@@ -23,7 +24,7 @@ type Logins struct{ tokens *Tokens }
 func (ts *Tokens) Logins() Logins { return Logins{ts} }
 
 // Begin stores a session of the person t.Name.
-func (l Logins) Begin(ctx context.Context, t broker.AccessToken, ttl time.Duration) error {
+func (l Logins) Begin(ctx context.Context, t model.AccessToken, ttl time.Duration) error {
 	text, err := l.tokens.stamp(ctx, &t, ttl)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func (l Logins) change(ctx context.Context, person string, session ...any) error
 }
 
 // Of returns the unexpired sessions of a person.
-func (l Logins) Of(ctx context.Context, person string) ([]broker.AccessToken, error) {
+func (l Logins) Of(ctx context.Context, person string) ([]model.AccessToken, error) {
 	c := l.tokens.conn
 	stored, err := c.Redis().HGet(ctx, c.Keys().Key("logins"), record.Escape(person)).Result()
 	if err != nil && !server.IsNil(err) {
@@ -61,7 +62,7 @@ func (l Logins) Of(ctx context.Context, person string) ([]broker.AccessToken, er
 }
 
 // All returns the unexpired sessions of everybody.
-func (l Logins) All(ctx context.Context) ([]broker.AccessToken, error) {
+func (l Logins) All(ctx context.Context) ([]model.AccessToken, error) {
 	c := l.tokens.conn
 	byPerson, err := c.ScanHash(ctx, c.Keys().Key("logins"), 100)
 	if err != nil {
@@ -70,13 +71,13 @@ func (l Logins) All(ctx context.Context) ([]broker.AccessToken, error) {
 	return l.unexpired(ctx, strings.Join(slices.Collect(maps.Values(byPerson)), "\n"))
 }
 
-func (l Logins) unexpired(ctx context.Context, lines string) (sessions []broker.AccessToken, err error) {
+func (l Logins) unexpired(ctx context.Context, lines string) (sessions []model.AccessToken, err error) {
 	now, err := l.tokens.now(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for line := range strings.Lines(lines) {
-		var t broker.AccessToken
+		var t model.AccessToken
 		parts := strings.SplitN(line, " ", 3)
 		if err := json.Unmarshal([]byte(parts[len(parts)-1]), &t); err != nil {
 			return nil, broker.ErrCorrupt.With("a stored login: %v", err)

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // maxEarlierSecrets bounds the record of a token that is rotated faster than its overlaps end.
@@ -22,8 +23,8 @@ type Rotation struct {
 }
 
 // Rotate also renews a token that has expired, but not its earlier secrets.
-func (ts *Tokens) Rotate(ctx context.Context, r Rotation) (t broker.AccessToken, err error) {
-	if err := broker.CheckTypeName("token", r.Name); err != nil {
+func (ts *Tokens) Rotate(ctx context.Context, r Rotation) (t model.AccessToken, err error) {
+	if err := model.CheckTypeName("token", r.Name); err != nil {
 		return t, err
 	}
 	stored, err := ts.conn.Redis().HGet(ctx, ts.conn.Keys().Key("tokens"), record.Escape(r.Name)).Result()
@@ -52,10 +53,10 @@ func (ts *Tokens) Rotate(ctx context.Context, r Rotation) (t broker.AccessToken,
 	return t, err
 }
 
-func (r *Rotation) applyTo(old broker.AccessToken, now time.Time) broker.AccessToken {
+func (r *Rotation) applyTo(old model.AccessToken, now time.Time) model.AccessToken {
 	t := old
 	t.FirstID, t.SHA256, t.RotatedAt, t.ExpiresAt, t.Earlier = old.ID(), r.SHA256, now, time.Time{}, nil
-	for _, secret := range append(old.Earlier, broker.EarlierSecret{SHA256: old.SHA256, ExpiresAt: old.ExpiresAt}) {
+	for _, secret := range append(old.Earlier, model.EarlierSecret{SHA256: old.SHA256, ExpiresAt: old.ExpiresAt}) {
 		if end := now.Add(r.Overlap); secret.ExpiresAt.IsZero() || secret.ExpiresAt.After(end) {
 			secret.ExpiresAt = end
 		}

@@ -11,20 +11,21 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // revisionField is the field of the tokens hash that holds the id of the call that last changed it. No token has an empty name.
 const revisionField = ""
 
-// Tokens implements broker.AccessTokenStore.
+// Tokens implements model.AccessTokenStore.
 type Tokens struct{ conn *conn.Client }
 
 // New returns the tokens of the namespace of conn.
 func New(conn *conn.Client) *Tokens { return &Tokens{conn: conn} }
 
 // Create stores a token.
-func (ts *Tokens) Create(ctx context.Context, t broker.AccessToken, ttl time.Duration) (broker.AccessToken, error) {
-	if err := broker.CheckTypeName("token", t.Name); err != nil {
+func (ts *Tokens) Create(ctx context.Context, t model.AccessToken, ttl time.Duration) (model.AccessToken, error) {
+	if err := model.CheckTypeName("token", t.Name); err != nil {
 		return t, err
 	}
 	text, err := ts.stamp(ctx, &t, ttl)
@@ -35,7 +36,7 @@ func (ts *Tokens) Create(ctx context.Context, t broker.AccessToken, ttl time.Dur
 }
 
 // stamp sets the creator and times of t, and returns it as JSON.
-func (ts *Tokens) stamp(ctx context.Context, t *broker.AccessToken, ttl time.Duration) (string, error) {
+func (ts *Tokens) stamp(ctx context.Context, t *model.AccessToken, ttl time.Duration) (string, error) {
 	now, err := ts.now(ctx)
 	if err != nil {
 		return "", err
@@ -53,7 +54,7 @@ func (ts *Tokens) stamp(ctx context.Context, t *broker.AccessToken, ttl time.Dur
 
 // Revoke deletes a token.
 func (ts *Tokens) Revoke(ctx context.Context, name string) error {
-	if err := broker.CheckTypeName("token", name); err != nil {
+	if err := model.CheckTypeName("token", name); err != nil {
 		return err
 	}
 	err := ts.change(ctx, name, "", "")
@@ -69,7 +70,7 @@ func errUnknown(name, namespace string) error {
 
 // change runs the script token. To change a token, replaced has the record that was read, and "narrow" unless it is a rotation.
 func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced ...any) error {
-	args := []any{ts.conn.Now(), ts.conn.CallNumber(), record.Escape(name), text, record.Escape(role), record.Escape(ts.conn.Actor(ctx)), broker.MaxAccessTokens}
+	args := []any{ts.conn.Now(), ts.conn.CallNumber(), record.Escape(name), text, record.Escape(role), record.Escape(ts.conn.Actor(ctx)), model.MaxAccessTokens}
 	a, err := ts.conn.RepeatStrings(ctx, "token", ts.conn.Keys().Key("version"), append(args, replaced...)...)
 	if err != nil {
 		return err
@@ -83,25 +84,25 @@ func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced 
 	case "CHANGED":
 		return broker.ErrInUse.With("token %q was changed or revoked meanwhile, so this rotation changed nothing", name)
 	case "FULL":
-		return broker.ErrQuota.With("a namespace has at most %d tokens: revoke expired or unused ones", broker.MaxAccessTokens)
+		return broker.ErrQuota.With("a namespace has at most %d tokens: revoke expired or unused ones", model.MaxAccessTokens)
 	}
 	return nil
 }
 
 // List returns all tokens, and reads them only if they have changed since known.
-func (ts *Tokens) List(ctx context.Context, known broker.AccessTokenSet) (broker.AccessTokenSet, error) {
+func (ts *Tokens) List(ctx context.Context, known model.AccessTokenSet) (model.AccessTokenSet, error) {
 	key := ts.conn.Keys().Key("tokens")
 	revision, err := ts.conn.Redis().HGet(ctx, key, revisionField).Result()
 	if err != nil && !server.IsNil(err) {
-		return broker.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
+		return model.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
 	}
 	if revision != known.Revision {
 		stored, err := ts.conn.Redis().HGetAll(ctx, key).Result()
 		if err != nil {
-			return broker.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
+			return model.AccessTokenSet{}, ts.conn.Fault("read tokens", err)
 		}
 		if known, err = decode(stored); err != nil {
-			return broker.AccessTokenSet{}, err
+			return model.AccessTokenSet{}, err
 		}
 	}
 	known.Now, err = ts.now(ctx)
@@ -112,24 +113,24 @@ func (ts *Tokens) now(ctx context.Context) (time.Time, error) {
 	return ts.conn.TimeWithin(ctx, ts.conn.Keys().Key(""), conn.FreshClock)
 }
 
-func decode(stored map[string]string) (broker.AccessTokenSet, error) {
-	set := broker.AccessTokenSet{Revision: stored[revisionField]}
+func decode(stored map[string]string) (model.AccessTokenSet, error) {
+	set := model.AccessTokenSet{Revision: stored[revisionField]}
 	for name, text := range stored {
 		if name == revisionField {
 			continue
 		}
-		var t broker.AccessToken
+		var t model.AccessToken
 		if err := json.Unmarshal([]byte(text), &t); err != nil {
 			return set, broker.ErrCorrupt.With("token %q: %v", record.Unescape(name), err)
 		}
 		set.Tokens = append(set.Tokens, t)
 	}
-	slices.SortFunc(set.Tokens, func(a, b broker.AccessToken) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(set.Tokens, func(a, b model.AccessToken) int { return strings.Compare(a.Name, b.Name) })
 	return set, nil
 }
 
 // RecordChange emits the event api_change. It goes to the namespace's stream, which outlives the queue.
 func (ts *Tokens) RecordChange(ctx context.Context, queue, operation, path string) error {
 	return ts.conn.Fault("record a change", ts.conn.NamespaceEvent(ctx, "type", "api_change", "queue", record.Escape(queue),
-		"operation", record.Escape(operation), "path", record.Escape(broker.Truncate(path)), "client", record.Escape(ts.conn.Actor(ctx))))
+		"operation", record.Escape(operation), "path", record.Escape(model.Truncate(path)), "client", record.Escape(ts.conn.Actor(ctx))))
 }

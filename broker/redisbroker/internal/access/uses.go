@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // usesKey is apart from the tokens, so that a use neither changes their revision nor races with a rotation.
@@ -31,7 +31,7 @@ func (ts *Tokens) LastUses(ctx context.Context) (map[string]time.Time, error) {
 // pruneUses deletes the uses of secrets that no token has. If it fails, the next rotation or revocation does that.
 func (ts *Tokens) pruneUses(ctx context.Context) {
 	uses, _ := ts.LastUses(ctx) // before the tokens, so that it has no secret that is newer than they are
-	set, err := ts.List(ctx, broker.AccessTokenSet{})
+	set, err := ts.List(ctx, model.AccessTokenSet{})
 	for _, t := range set.Tokens {
 		delete(uses, t.SHA256)
 		for _, earlier := range t.Earlier {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Bounds of one call.
@@ -42,15 +42,15 @@ func (s *Store) Now(ctx context.Context) (time.Time, error) {
 }
 
 // cost is at least the memory that Redis uses for e. Its allocator rounds up by as much as a quarter.
-func cost(e *broker.ActivityEntry) int {
+func cost(e *model.ActivityEntry) int {
 	return len(e.Data)*5/4 + entryOverhead + len(e.Keys)*keyOverhead
 }
 
 // Append adds entries to an activity log and evicts the oldest beyond capBytes. It returns how many are known to be stored. It never retries, so
 // none is stored twice.
-func (s *Store) Append(ctx context.Context, name string, capBytes int64, entries []broker.ActivityEntry) (stored int, err error) {
+func (s *Store) Append(ctx context.Context, name string, capBytes int64, entries []model.ActivityEntry) (stored int, err error) {
 	for stored < len(entries) {
-		args := []any{"", escape(name), capBytes, broker.ActivityRetention.Milliseconds()}
+		args := []any{"", escape(name), capBytes, model.ActivityRetention.Milliseconds()}
 		next := stored
 		for bytes := 0; next < len(entries) && bytes < appendBytes; next++ {
 			e := &entries[next]
@@ -86,12 +86,12 @@ func (s *Store) Sizes(ctx context.Context, names []string) (map[string]int64, er
 // oldestID is the first id within the retention. Older entries stay until they are evicted or the key expires.
 func (s *Store) oldestID(ctx context.Context) (int64, error) {
 	now, err := s.Now(ctx)
-	return max(now.Add(-broker.ActivityRetention).UnixMilli(), 0), err
+	return max(now.Add(-model.ActivityRetention).UnixMilli(), 0), err
 }
 
 // Scan calls yield with the entries after the one with that id, oldest first, until it returns false. With after "" it goes through all entries,
 // newest first.
-func (s *Store) Scan(ctx context.Context, name, after string, yield func(broker.ActivityEntry) bool) error {
+func (s *Store) Scan(ctx context.Context, name, after string, yield func(model.ActivityEntry) bool) error {
 	oldest, err := s.oldestID(ctx)
 	if err != nil {
 		return err
@@ -120,7 +120,7 @@ func (s *Store) Scan(ctx context.Context, name, after string, yield func(broker.
 }
 
 // Find returns the last ten entries with a key, oldest first.
-func (s *Store) Find(ctx context.Context, name, key string) ([]broker.ActivityEntry, error) {
+func (s *Store) Find(ctx context.Context, name, key string) ([]model.ActivityEntry, error) {
 	indexed, err := s.conn.Redis().HMGet(ctx, s.key(name)+":index", key).Result()
 	if err != nil || indexed[0] == nil {
 		return nil, s.conn.Fault("search the activity log "+name, err)
@@ -137,7 +137,7 @@ func (s *Store) Find(ctx context.Context, name, key string) ([]broker.ActivityEn
 		}
 		return nil
 	})
-	var found []broker.ActivityEntry
+	var found []model.ActivityEntry
 	for _, reply := range replies {
 		for _, m := range reply.(*redis.XMessageSliceCmd).Val() {
 			found = append(found, entryOf(m))
@@ -151,7 +151,7 @@ func millisecondsOf(id string) int64 {
 	return record.Int(ms)
 }
 
-func entryOf(m redis.XMessage) broker.ActivityEntry {
+func entryOf(m redis.XMessage) model.ActivityEntry {
 	data, _ := m.Values["data"].(string)
-	return broker.ActivityEntry{ID: m.ID, Data: []byte(data)}
+	return model.ActivityEntry{ID: m.ID, Data: []byte(data)}
 }

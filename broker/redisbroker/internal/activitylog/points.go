@@ -7,7 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func (s *Store) pointKey(plugin string, step time.Duration, start time.Time) string {
@@ -15,7 +15,7 @@ func (s *Store) pointKey(plugin string, step time.Duration, start time.Time) str
 }
 
 // PutPoints replaces what one writer has stored of these points. Each writer has a field of its own, so a repeat counts nothing twice.
-func (s *Store) PutPoints(ctx context.Context, plugin, writer string, points []broker.PluginPoint) error {
+func (s *Store) PutPoints(ctx context.Context, plugin, writer string, points []model.PluginPoint) error {
 	_, err := s.conn.Redis().TxPipelined(ctx, func(pipe redis.Pipeliner) error {
 		for _, p := range points {
 			key, kept := s.pointKey(plugin, p.Resolution.Step, p.Start), time.Duration(p.Resolution.Points+1)*p.Resolution.Step
@@ -31,7 +31,7 @@ func (s *Store) PutPoints(ctx context.Context, plugin, writer string, points []b
 }
 
 // Points returns what all writers have stored of the r.Points points that begin at start, oldest first.
-func (s *Store) Points(ctx context.Context, plugin string, r broker.HistoryResolution, start time.Time) ([]broker.PluginPoint, error) {
+func (s *Store) Points(ctx context.Context, plugin string, r model.HistoryResolution, start time.Time) ([]model.PluginPoint, error) {
 	startOf := func(i int) time.Time { return start.Add(time.Duration(i) * r.Step) }
 	replies, err := s.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		for i := range r.Points {
@@ -39,10 +39,10 @@ func (s *Store) Points(ctx context.Context, plugin string, r broker.HistoryResol
 		}
 		return nil
 	})
-	var points []broker.PluginPoint
+	var points []model.PluginPoint
 	for i, reply := range replies {
 		for _, data := range reply.(*redis.MapStringStringCmd).Val() {
-			points = append(points, broker.PluginPoint{Resolution: r, Start: startOf(i), Data: []byte(data)})
+			points = append(points, model.PluginPoint{Resolution: r, Start: startOf(i), Data: []byte(data)})
 		}
 	}
 	return points, s.conn.Fault("read the statistics of plugin "+plugin, err)
@@ -58,7 +58,7 @@ func (s *Store) Forget(ctx context.Context, plugin string, logs []string) error 
 	for _, name := range logs {
 		keys = append(keys, s.key(name), s.key(name)+":index")
 	}
-	for _, r := range broker.HistoryResolutions() {
+	for _, r := range model.HistoryResolutions() {
 		for i := -1; i <= r.Points+2; i++ { // a point expires Points+1 steps after its last write
 			keys = append(keys, s.pointKey(plugin, r.Step, now.Truncate(r.Step).Add(-time.Duration(i)*r.Step)))
 		}

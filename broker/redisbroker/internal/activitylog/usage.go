@@ -9,13 +9,14 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 const day = 24 * time.Hour
 
 // AddUsage adds a writer's batch to today's usage. A repeat of its number, or of an earlier one, adds nothing.
-func (s *Store) AddUsage(ctx context.Context, writer string, number int64, batch []broker.PluginUsage) error {
-	args := []any{s.conn.Now(), writer, number, ((broker.UsageDays + 1) * day).Milliseconds()}
+func (s *Store) AddUsage(ctx context.Context, writer string, number int64, batch []model.PluginUsage) error {
+	args := []any{s.conn.Now(), writer, number, ((model.UsageDays + 1) * day).Milliseconds()}
 	for _, u := range batch {
 		args = append(args, record.Escape(u.Plugin), fmt.Sprint(u.Attempts, u.Failed, u.Messages, u.HandlerTime.Microseconds(), u.Fuel, u.HTTPCalls))
 	}
@@ -24,7 +25,7 @@ func (s *Store) AddUsage(ctx context.Context, writer string, number int64, batch
 }
 
 // Usage returns one UTC day's usage of a plugin. For "" it passes the sorted names of all that have any to choose, and reads those that this returns.
-func (s *Store) Usage(ctx context.Context, on time.Time, plugin string, choose func(names []string) []string) (found []broker.PluginUsage, err error) {
+func (s *Store) Usage(ctx context.Context, on time.Time, plugin string, choose func(names []string) []string) (found []model.PluginUsage, err error) {
 	key, names := s.conn.Keys().Key(fmt.Sprint("usage:", on.Unix()/int64(day.Seconds()))), []string{plugin}
 	if plugin == "" {
 		names, err = s.conn.Redis().HKeys(ctx, key).Result()
@@ -46,7 +47,7 @@ func (s *Store) Usage(ctx context.Context, on time.Time, plugin string, choose f
 		if counts == "" {
 			continue
 		}
-		u := broker.PluginUsage{Plugin: names[i]}
+		u := model.PluginUsage{Plugin: names[i]}
 		if _, err := fmt.Sscan(counts, &u.Attempts, &u.Failed, &u.Messages, &u.HandlerTime, &u.Fuel, &u.HTTPCalls); err != nil {
 			return nil, broker.ErrCorrupt.With("the usage of plugin %s in %s: %v", u.Plugin, key, err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 )
 
@@ -140,7 +141,7 @@ func (a *Archive) endings(ctx context.Context, queue string, handles ...string) 
 // Transcript is a conversation with one page of its messages.
 type Transcript struct {
 	dialogarchive.Summary
-	Messages []broker.RetainedMessage
+	Messages []model.RetainedMessage
 	Next     string // the cursor of the next page, which may be empty; "" after the last
 }
 
@@ -255,7 +256,7 @@ func (a *Archive) transcriptOf(conversation *dialogarchive.Conversation, page *m
 		if row.Status == statusSent {
 			m.Service, m.FarService = m.FarService, m.Service
 		}
-		t.Messages = append(t.Messages, broker.RetainedMessage{Message: m, RetainedStatus: row.Status})
+		t.Messages = append(t.Messages, model.RetainedMessage{Message: m, RetainedStatus: row.Status})
 		if decompressed += len(m.Body); decompressed >= dialogarchive.PageBytes {
 			t.Next = row.Position
 			break

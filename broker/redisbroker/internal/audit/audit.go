@@ -36,13 +36,13 @@ const (
 	repairRounds = 20
 )
 
-// Audit implements broker.Auditor. It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
+// Audit implements model.Auditor. It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
 // queue's change counter stays the same.
 func (au *Auditor) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	return au.auditAll(ctx, queues, false)
 }
 
-// Repair implements broker.Auditor.
+// Repair implements model.Auditor.
 func (au *Auditor) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	return au.auditAll(ctx, queues, true)
 }

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/internal/invariant"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // fix is one step of the repair script, whose header describes each kind.
@@ -80,7 +81,7 @@ var anew = fix{"group", "{group}", ""}
 
 func findingOf(d invariant.Difference) finding {
 	steps := mends[d.Broken]
-	if d.Broken == invariant.OnePlace && d.About.Place == broker.PlaceBack {
+	if d.Broken == invariant.OnePlace && d.About.Place == model.PlaceBack {
 		steps = []fix{{"unback", "{ref}", ""}, anew}
 	}
 	f := finding{Difference: d.Difference}
@@ -116,7 +117,7 @@ func (c *check) nothing() []finding {
 	return c.findings(invariant.Rest{Groups: func(func(invariant.Group) bool) {}})
 }
 
-func (c *check) row(m *broker.StoredMessage, _ rowOrder) {
+func (c *check) row(m *model.StoredMessage, _ rowOrder) {
 	c.rules.Row(m)
 	c.messages = c.rules.Messages()
 }
@@ -195,7 +196,7 @@ func (c *check) groups(p *placer) iter.Seq[invariant.Group] {
 			g.Text, g.Locked = c.r.lock[name]
 			l := record.ParseLock(g.Text)
 			g.Waiting = int(l.Waiting)
-			g.Lock = broker.Lock{Holder: l.Holder, BackingOff: l.State == record.LockResting, Parked: l.State == record.LockParked, Shared: c.r.shared[name]}
+			g.Lock = model.Lock{Holder: l.Holder, BackingOff: l.State == record.LockResting, Parked: l.State == record.LockParked, Shared: c.r.shared[name]}
 			if by, heldUp := c.r.pk[name]; heldUp {
 				g.HeldUp, g.HeldUpBy = true, record.ParkedBy(by)
 			}

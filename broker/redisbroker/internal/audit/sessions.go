@@ -7,12 +7,12 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
-// Sessions implements broker.Sessions. Its memory use grows with the number of sessions.
-func (st *Store) Sessions(ctx context.Context, queue string) ([]broker.SessionInfo, error) {
+// Sessions implements model.Sessions. Its memory use grows with the number of sessions.
+func (st *Store) Sessions(ctx context.Context, queue string) ([]model.SessionInfo, error) {
 	if _, err := st.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
 	}
@@ -25,14 +25,14 @@ func (st *Store) Sessions(ctx context.Context, queue string) ([]broker.SessionIn
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]*broker.SessionInfo{}
-	session := func(id string) *broker.SessionInfo {
+	all := map[string]*model.SessionInfo{}
+	session := func(id string) *model.SessionInfo {
 		if all[id] == nil {
-			all[id] = &broker.SessionInfo{ID: id}
+			all[id] = &model.SessionInfo{ID: id}
 		}
 		return all[id]
 	}
-	err = st.place(ctx, r, func(m *broker.StoredMessage, _ rowOrder) {
+	err = st.place(ctx, r, func(m *model.StoredMessage, _ rowOrder) {
 		if m.SessionID != "" {
 			countIn(session(m.SessionID), m)
 		}
@@ -43,7 +43,7 @@ func (st *Store) Sessions(ctx context.Context, queue string) ([]broker.SessionIn
 	if names[p] != nil {
 		err = st.countStates(ctx, p, names[p].states, session)
 	}
-	out := make([]broker.SessionInfo, 0, len(all))
+	out := make([]model.SessionInfo, 0, len(all))
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		out = append(out, *all[id])
 	}
@@ -51,15 +51,15 @@ func (st *Store) Sessions(ctx context.Context, queue string) ([]broker.SessionIn
 }
 
 // countIn counts one message of a session.
-func countIn(s *broker.SessionInfo, m *broker.StoredMessage) {
+func countIn(s *model.SessionInfo, m *model.StoredMessage) {
 	switch m.Place {
-	case broker.PlaceUnread, broker.PlaceBacklog:
+	case model.PlaceUnread, model.PlaceBacklog:
 		s.Ready++
-	case broker.PlaceHeld:
+	case model.PlaceHeld:
 		s.Locked++
-	case broker.PlaceRetry:
+	case model.PlaceRetry:
 		s.Retrying++
-	case broker.PlaceDeferred:
+	case model.PlaceDeferred:
 		s.Deferred++
 	default:
 		return
@@ -70,7 +70,7 @@ func countIn(s *broker.SessionInfo, m *broker.StoredMessage) {
 }
 
 // countStates counts the state keys of each session. groups also includes conversation groups, which it skips.
-func (st *Store) countStates(ctx context.Context, p string, groups []string, session func(id string) *broker.SessionInfo) error {
+func (st *Store) countStates(ctx context.Context, p string, groups []string, session func(id string) *model.SessionInfo) error {
 	groups = slices.DeleteFunc(groups, record.IsDialogGroup)
 	for some := range slices.Chunk(groups, lookFields) {
 		keys := make([]*redis.IntCmd, len(some))

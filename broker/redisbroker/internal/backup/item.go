@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // kind is the first byte of a stored item.
@@ -36,7 +36,7 @@ var wordCounts = map[kind]int{
 }
 
 const (
-	maxItemBytes = broker.GreatestMessageSize + 1<<20 // with its header
+	maxItemBytes = model.GreatestMessageSize + 1<<20 // with its header
 	maxItemWords = 1 << 16
 )
 

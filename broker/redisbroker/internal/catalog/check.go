@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/validate"
 )
 
@@ -102,5 +103,5 @@ func (d *Known) invalid(ctx context.Context, typ string, body []byte, toInitiato
 			code = "-9616"
 		}
 	}
-	return code, broker.Truncate("The message of type '" + typ + "' failed validation: " + refused.Error()), nil
+	return code, model.Truncate("The message of type '" + typ + "' failed validation: " + refused.Error()), nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Contract returns a contract. On a cache miss it asks the server.
@@ -23,7 +24,7 @@ func (d *Directory) CheckContract(ctx context.Context, contract string, initiato
 		typ = broker.TypeDefault
 	}
 	if contract == broker.ContractDefault {
-		return broker.CheckDirection(broker.DefaultContract(), initiator, typ)
+		return model.CheckDirection(broker.DefaultContract(), initiator, typ)
 	}
 	c, _, err := seek(ctx, d, func(k *Known) (broker.Contract, bool) { // the cached contract may have gained the type since
 		return k.contract[contract], has(k.contract[contract].Messages, typ)
@@ -38,7 +39,7 @@ func (d *Directory) CheckContract(ctx context.Context, contract string, initiato
 			delete(c.Messages, strings.Replace(system, "http:", "https:", 1))
 		}
 	}
-	return broker.CheckDirection(c, initiator, typ)
+	return model.CheckDirection(c, initiator, typ)
 }
 
 // ContractsOf returns a service's contracts in the comma-delimited form of the hash svc, which scripts search.

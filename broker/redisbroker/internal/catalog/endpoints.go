@@ -96,7 +96,7 @@ func (es *Endpoints) FarHandle(service, handle string) string {
 	return record.Handle(known.NumberOf(s.Queue), handle, record.Target)
 }
 
-// NewHandle implements broker.Readers: <queue number>-xxxx-4xxx-…, see lazy/dialog.lua.
+// NewHandle implements model.Readers: <queue number>-xxxx-4xxx-…, see lazy/dialog.lua.
 func (es *Endpoints) NewHandle(path string) (string, error) {
 	queue := broker.ParsePath(path).Entity
 	e, ok := es.dir.Now().Queue(queue)

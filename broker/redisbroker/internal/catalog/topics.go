@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Topics is what the directory knows of topics.
@@ -21,7 +22,7 @@ func (t Topics) Is(name string) bool { return t.queues.of(name).Settings.Topic !
 
 // Reached returns the topic at which a message to queue arrives, perhaps through forwards, or "" if there is none.
 func (t Topics) Reached(queue string) string {
-	for hops := 0; queue != "" && hops <= broker.MaxHops; hops++ {
+	for hops := 0; queue != "" && hops <= model.MaxHops; hops++ {
 		if t.Is(queue) {
 			return queue
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/model/validate"
 )
 
@@ -33,7 +34,7 @@ func (d *Directory) ValidatePlain(ctx context.Context, q *broker.QueueSettings, 
 // validatingQueue returns the first queue with validate_messages on the forwarding path from q, or "".
 func (d *Known) validatingQueue(q *broker.QueueSettings) string {
 	at := q
-	for range broker.MaxHops + 1 {
+	for range model.MaxHops + 1 {
 		if at.ValidateMessages {
 			return at.Name
 		}

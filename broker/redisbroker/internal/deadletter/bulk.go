@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Limits of one batch of a resubmit job, so that it blocks Redis for only 2 or 3 ms and is unlikely to be preempted on a busy machine.
@@ -20,7 +21,7 @@ const (
 	partBytes   = 1 << 20
 )
 
-// PlanResubmit implements broker.ManyDeadLetters.
+// PlanResubmit implements model.ManyDeadLetters.
 func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.ResubmitJob, error) {
 	queue, err := d.target(ctx, path)
 	if err != nil {
@@ -50,8 +51,8 @@ type part struct {
 	bytes   int
 }
 
-// ResubmitMany implements broker.ManyDeadLetters.
-func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o broker.ResubmitOptions, each func(seq int64, r broker.Receipt, err error)) error {
+// ResubmitMany implements model.ManyDeadLetters.
+func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o model.ResubmitOptions, each func(seq int64, r model.Receipt, err error)) error {
 	queue, err := d.target(ctx, job.Path)
 	if err != nil || job.Last == 0 { // there were no dead letters
 		return err
@@ -69,8 +70,8 @@ func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob,
 		next = part{}
 		return stopped == nil
 	}
-	err = d.messages.WalkDead(ctx, job.Path, broker.DeadLetterWalk{From: job.Reached + 1, Last: job.Last, Wanted: o.Wanted}, func(m *broker.Message) bool {
-		if m.Dead != nil && m.Dead.Reason == broker.ReasonEdited { // an edited message has replaced it
+	err = d.messages.WalkDead(ctx, job.Path, model.DeadLetterWalk{From: job.Reached + 1, Last: job.Last, Wanted: o.Wanted}, func(m *broker.Message) bool {
+		if m.Dead != nil && m.Dead.Reason == model.ReasonEdited { // an edited message has replaced it
 			return true
 		}
 		if len(next.letters) > 0 && (len(next.letters) == most || next.bytes+resubmitBytes(queue, m) > partBytes) && !move(false) {
@@ -99,7 +100,7 @@ func pause(ctx context.Context, d time.Duration) error {
 }
 
 // move resubmits the batch p and records the progress in job.
-func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.ResubmitJob, p *part, last bool, each func(seq int64, r broker.Receipt, err error)) error {
+func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.ResubmitJob, p *part, last bool, each func(seq int64, r model.Receipt, err error)) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -152,7 +153,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 	}
 	for i, answer := range v[1:] {
 		m := p.letters[i]
-		r, err := broker.Receipt{}, stay[i]
+		r, err := model.Receipt{}, stay[i]
 		if err == nil {
 			r, err = outcome(job.Path, m, strings.Split(answer, ":"))
 		}
@@ -166,7 +167,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 	return nil
 }
 
-// ResubmitJobs implements broker.ManyDeadLetters.
+// ResubmitJobs implements model.ManyDeadLetters.
 func (d *DeadLetters) ResubmitJobs(ctx context.Context, path string) ([]broker.ResubmitJob, error) {
 	if _, err := d.target(ctx, path); err != nil {
 		return nil, err

@@ -5,10 +5,11 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
-// Discard implements broker.ManyDeadLetters. Its first step emits the event.
-func (d *DeadLetters) Discard(ctx context.Context, path string, w broker.DeadLetterWalk, letters int64) (deleted int64, err error) {
+// Discard implements model.ManyDeadLetters. Its first step emits the event.
+func (d *DeadLetters) Discard(ctx context.Context, path string, w model.DeadLetterWalk, letters int64) (deleted int64, err error) {
 	prefix, queue := d.conn.Keys().DeadPrefix(path)
 	where := broker.FormatDeadLetterPath(queue)
 	if isTransfer(path) {

@@ -8,55 +8,56 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/origin"
 )
 
 // idLength is the length of an edited message's id, the same as that of any generated id.
 const idLength = 11
 
-// EditMessage implements broker.MessageAdmin. A waiting message is dead-lettered first, so after an interruption it still exists and can be edited
+// EditMessage implements model.MessageAdmin. A waiting message is dead-lettered first, so after an interruption it still exists and can be edited
 // there.
-func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m broker.Outgoing) (broker.Receipt, error) {
+func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m broker.Outgoing) (model.Receipt, error) {
 	_, queue := d.conn.Keys().PathPrefix(path)
 	e, err := d.dir.QueueEntry(ctx, queue)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	if broker.ParsePath(path).Sub == broker.SubTransfer {
-		return broker.Receipt{}, broker.ErrInvalid.With("%s: what is there cannot be edited: export it, send it changed, and delete it", path)
+		return model.Receipt{}, broker.ErrInvalid.With("%s: what is there cannot be edited: export it, send it changed, and delete it", path)
 	}
 	if e.Settings.Jobs.On() {
-		return broker.Receipt{}, broker.ErrNotForJobs.With("the message of a job cannot be edited; cancel the job, and start it again with the new body")
+		return model.Receipt{}, broker.ErrNotForJobs.With("the message of a job cannot be edited; cancel the job, and start it again with the new body")
 	}
 	list, err := d.messages.Peek(ctx, path, seq, 1)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	if len(list) == 0 || list[0].SequenceNumber != seq {
-		return broker.Receipt{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": parley peek shows those it has")
+		return model.Receipt{}, broker.ErrUnknownMessage.With("%s has no message %d", path, seq).WithHint(": parley peek shows those it has")
 	}
-	if err := broker.CheckMessageID(ctx, path, seq, list[0].MessageID); err != nil {
-		return broker.Receipt{}, err
+	if err := model.CheckMessageID(ctx, path, seq, list[0].MessageID); err != nil {
+		return model.Receipt{}, err
 	}
-	if err := cmp.Or(unlocked(path, &list[0], &m), broker.CheckOutgoing(&m, e.Settings.MaxMessageSize)); err != nil {
-		return broker.Receipt{}, err
+	if err := cmp.Or(unlocked(path, &list[0], &m), model.CheckOutgoing(&m, e.Settings.MaxMessageSize)); err != nil {
+		return model.Receipt{}, err
 	}
 	if err := d.checkEditArrives(ctx, path, &list[0], &m); err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	if list[0].Dead == nil {
 		why := "parley message edit took it out of its queue; edit it here, or resubmit it as it is"
-		if err := d.takeOut(ctx, path, seq, deadLetter, &broker.Settlement{Reason: broker.ReasonBeingEdited, Description: why}); err != nil {
-			return broker.Receipt{}, err
+		if err := d.takeOut(ctx, path, seq, deadLetter, &model.Settlement{Reason: model.ReasonBeingEdited, Description: why}); err != nil {
+			return model.Receipt{}, err
 		}
 	}
 	var action string
 	if publish.FailedInRule(queue, &list[0]) {
 		if err := d.dir.Load(ctx); err != nil { // another process may just have fixed the rule
-			return broker.Receipt{}, err
+			return model.Receipt{}, err
 		}
 		if m, action, err = d.topics.RerouteEdited(ctx, queue, &list[0], m); err != nil {
-			return broker.Receipt{}, err
+			return model.Receipt{}, err
 		}
 	}
 	return d.replace(ctx, queue, seq, origin.Of(&list[0]).AddTo(&m), action)
@@ -65,7 +66,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 // checkEditArrives rejects an edit whose result the queue would forward to where nothing takes it. The original could then no longer be resubmitted.
 func (d *DeadLetters) checkEditArrives(ctx context.Context, path string, old *broker.Message, m *broker.Outgoing) error {
 	to, err := d.destination(ctx, broker.ParsePath(path).Entity)
-	if broker.Unanswered(err) {
+	if model.Unanswered(err) {
 		return err
 	}
 	if to == nil { // an edit is stored whatever the status of a queue
@@ -98,9 +99,9 @@ func unlocked(path string, old *broker.Message, m *broker.Outgoing) error {
 }
 
 // replace stores m in the place of a dead letter. action is the header that a rule's action gave m, or empty.
-func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *broker.Outgoing, action string) (broker.Receipt, error) {
+func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *broker.Outgoing, action string) (model.Receipt, error) {
 	if err := d.catchUp(ctx, queue, seq); err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	id, owner := rand.Text()[:idLength], ""
 	if m.SessionID != "" {
@@ -114,11 +115,11 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 	a, err := d.conn.RepeatStrings(ctx, "edit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.CallNumber(), seq,
 		body.Mark(record.WithUID(record.RestOf(m, id), record.NewUID())), body.Bytes, record.Escape(d.conn.Actor(ctx)), owner, action)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	if a[0] == "OK" {
-		return broker.Receipt{SequenceNumber: record.Int(a[1]), MessageID: id}, nil
+		return model.Receipt{SequenceNumber: record.Int(a[1]), MessageID: id}, nil
 	}
 	n, err := refusal(queue, seq, "", append(a, ""))
-	return broker.Receipt{SequenceNumber: n}, err
+	return model.Receipt{SequenceNumber: n}, err
 }

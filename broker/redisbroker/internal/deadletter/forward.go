@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // destination returns the topic in which the forwards of queue end, which may be itself, or else the queue that it forwards to, or nil.
@@ -34,7 +35,7 @@ func (d *DeadLetters) destination(ctx context.Context, queue string) (*broker.Qu
 	if err != nil {
 		return nil, d.conn.Fault("ask queue "+to, err)
 	}
-	for far, hop := e, 1; far.Settings.ForwardTo != "" && hop < broker.MaxHops; hop++ { // only a topic at the end would drop them
+	for far, hop := e, 1; far.Settings.ForwardTo != "" && hop < model.MaxHops; hop++ { // only a topic at the end would drop them
 		if far, err = d.dir.QueueEntry(ctx, far.Settings.ForwardTo); errors.Is(err, broker.ErrUnknownEntity) {
 			break
 		} else if err != nil {
@@ -56,10 +57,10 @@ func (d *DeadLetters) notForwarded(ctx context.Context, path string, letters []*
 		return why, err
 	}
 	for i, m := range letters {
-		if m.Dead == nil || m.Dead.Reason == broker.ReasonEdited || m.Dead.Raw != nil { // the script reports why these cannot be resubmitted
+		if m.Dead == nil || m.Dead.Reason == model.ReasonEdited || m.Dead.Raw != nil { // the script reports why these cannot be resubmitted
 			continue
 		}
-		if why[i] = d.wants(ctx, path, m, to); broker.Unanswered(why[i]) {
+		if why[i] = d.wants(ctx, path, m, to); model.Unanswered(why[i]) {
 			return nil, why[i]
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // purgeStep is how many messages one purge call looks at: well under 50 ms.
 const purgeStep = 500
 
-// PlanPurge implements broker.QueueAdmin.
+// PlanPurge implements model.QueueAdmin.
 func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgePlan, error) {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
@@ -31,7 +31,7 @@ func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgeP
 	return plan, nil
 }
 
-// PurgePlanned implements broker.QueueAdmin. Its first step emits the event, so an interrupted purge is recorded too.
+// PurgePlanned implements model.QueueAdmin. Its first step emits the event, so an interrupted purge is recorded too.
 func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (int64, error) {
 	prefix, _ := d.conn.Keys().PathPrefix(plan.Path)
 	var total int64
@@ -64,7 +64,7 @@ func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (
 	}
 }
 
-// Purge implements broker.DeadLetters.
+// Purge implements model.DeadLetters.
 func (d *DeadLetters) Purge(ctx context.Context, path string) (int64, error) {
 	plan, err := d.PlanPurge(ctx, path)
 	if err != nil {

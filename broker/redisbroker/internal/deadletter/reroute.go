@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/publish"
+	"parley/internal/model"
 )
 
 // prepare returns the argument that resubmits each dead letter, and for those that must stay, why. The argument is the letter's number, followed
@@ -27,7 +28,7 @@ func (d *DeadLetters) prepare(ctx context.Context, path string, letters []*broke
 		var header string
 		if stay[i] == nil && needsRule(m) {
 			header, stay[i] = d.reroute(ctx, path, queue, m)
-			if broker.Unanswered(stay[i]) {
+			if model.Unanswered(stay[i]) {
 				return nil, nil, stay[i]
 			}
 		}
@@ -66,7 +67,7 @@ func (d *DeadLetters) forRules(ctx context.Context, path string, m *broker.Messa
 // resubmitBytes is the most that resubmitting m, whose body is left out, adds to a script call's work.
 func resubmitBytes(queue string, m *broker.Message) int {
 	if publish.FailedInRule(queue, m) {
-		return m.Omitted + broker.MaxHeaderSize
+		return m.Omitted + model.MaxHeaderSize
 	}
 	return m.Omitted
 }

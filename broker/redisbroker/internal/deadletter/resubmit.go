@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -28,19 +29,19 @@ func New(conn *conn.Client, dir *catalog.Directory, messages *inspect.Messages, 
 	return &DeadLetters{conn: conn, dir: dir, messages: messages, topics: topics}
 }
 
-// Resubmit implements broker.DeadLetters.
-func (d *DeadLetters) Resubmit(ctx context.Context, path string, seq int64) (broker.Receipt, error) {
-	var receipt broker.Receipt
+// Resubmit implements model.DeadLetters.
+func (d *DeadLetters) Resubmit(ctx context.Context, path string, seq int64) (model.Receipt, error) {
+	var receipt model.Receipt
 	var refused error
-	err := d.ResubmitEach(ctx, path, []int64{seq}, func(_ int64, r broker.Receipt, err error) { receipt, refused = r, err })
+	err := d.ResubmitEach(ctx, path, []int64{seq}, func(_ int64, r model.Receipt, err error) { receipt, refused = r, err })
 	if err != nil {
 		return receipt, err
 	}
 	return receipt, refused
 }
 
-// ResubmitEach implements broker.DeadLetters. The first successful resubmit emits the event.
-func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r broker.Receipt, err error)) error {
+// ResubmitEach implements model.DeadLetters. The first successful resubmit emits the event.
+func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r model.Receipt, err error)) error {
 	queue, err := d.target(ctx, path)
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int6
 			tell = ""
 		}
 		r, err := again(ctx, queue, seq, tell)
-		if err != nil && (ctx.Err() != nil || broker.Unanswered(err)) {
+		if err != nil && (ctx.Err() != nil || model.Unanswered(err)) {
 			return err
 		}
 		told = told || err == nil
@@ -74,25 +75,25 @@ func (d *DeadLetters) target(ctx context.Context, path string) (queue string, er
 	return queue, nil
 }
 
-func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tell string) (broker.Receipt, error) {
+func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tell string) (model.Receipt, error) {
 	where := broker.FormatDeadLetterPath(queue)
 	m, err := d.find(ctx, where, seq)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	letter, stay, err := d.prepare(ctx, where, []*broker.Message{m})
 	if err == nil {
 		err = stay[0]
 	}
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	if err := d.catchUp(ctx, queue, seq); err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), letter[0], tell, record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	return outcome(where, m, a)
 }
@@ -118,27 +119,27 @@ func (d *DeadLetters) find(ctx context.Context, where string, seq int64) (*broke
 		return nil, err
 	}
 	if len(list) > 0 && list[0].SequenceNumber == seq {
-		return &list[0], broker.CheckMessageID(ctx, where, seq, list[0].MessageID)
+		return &list[0], model.CheckMessageID(ctx, where, seq, list[0].MessageID)
 	}
 	return &broker.Message{SequenceNumber: seq}, nil
 }
 
 // outcome converts the script's reply a for the dead letter m into a receipt with its new number, or into an error. For an earlier resubmit, the receipt has the
 // number assigned then.
-func outcome(path string, m *broker.Message, a []string) (broker.Receipt, error) {
+func outcome(path string, m *broker.Message, a []string) (model.Receipt, error) {
 	if _, err := strconv.ParseInt(a[0], 10, 64); err == nil {
 		a = []string{"OK", a[0]}
 	}
 	a = append(a, "")
 	if a[0] == "OK" {
-		return broker.Receipt{SequenceNumber: record.Int(a[1]), MessageID: m.MessageID}, nil
+		return model.Receipt{SequenceNumber: record.Int(a[1]), MessageID: m.MessageID}, nil
 	}
 	refusal := refusal
 	if isTransfer(path) {
 		refusal = unsent
 	}
 	n, err := refusal(broker.ParsePath(path).Entity, m.SequenceNumber, m.Conversation, a)
-	return broker.Receipt{SequenceNumber: n}, err
+	return model.Receipt{SequenceNumber: n}, err
 }
 
 // refusal converts the script's reply a into the error for a dead letter that was not resubmitted. If it was resubmitted before, it also returns

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/numbering"
 )
 
@@ -17,23 +18,23 @@ const (
 	deadLetter = "D"
 )
 
-// DeadLetterMessage implements broker.MessageAdmin.
-func (d *DeadLetters) DeadLetterMessage(ctx context.Context, path string, seq int64, s *broker.Settlement) error {
+// DeadLetterMessage implements model.MessageAdmin.
+func (d *DeadLetters) DeadLetterMessage(ctx context.Context, path string, seq int64, s *model.Settlement) error {
 	if broker.ParsePath(path).Sub != broker.SubNone {
 		return broker.ErrDeadLetterAgain.With("%s keeps message %d until it is resubmitted, settled or deleted", path, seq)
 	}
 	return d.takeOut(ctx, path, seq, deadLetter, s)
 }
 
-// DeleteMessage implements broker.MessageAdmin.
+// DeleteMessage implements model.MessageAdmin.
 func (d *DeadLetters) DeleteMessage(ctx context.Context, path string, seq int64) error {
-	return d.takeOut(ctx, path, seq, nothing, &broker.Settlement{})
+	return d.takeOut(ctx, path, seq, nothing, &model.Settlement{})
 }
 
 // maxCancel is how many messages one call cancels, so that it does not hold the server for long.
 const maxCancel = 1000
 
-// Cancel implements broker.MessageAdmin.
+// Cancel implements model.MessageAdmin.
 func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.CancelOptions, seqs ...int64) error {
 	if broker.ParsePath(queue).Sub != broker.SubNone {
 		return broker.ErrInvalid.With("%s has no scheduled messages: they are those of its queue", queue)
@@ -61,7 +62,7 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.Cance
 		return err
 	}
 	if a[0] == "OTHER" {
-		return broker.CheckMessageID(ctx, queue, record.Int(a[1]), otherID)
+		return model.CheckMessageID(ctx, queue, record.Int(a[1]), otherID)
 	}
 	if a[0] == "NOENT" {
 		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
@@ -73,18 +74,18 @@ func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.Cance
 const otherID = ""
 
 func numberWithID(ctx context.Context, seq int64) string {
-	return record.ProvenNumber(seq, record.Escape(broker.MessageIDs(ctx)[seq]))
+	return record.ProvenNumber(seq, record.Escape(model.MessageIDs(ctx)[seq]))
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.
-func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes string, s *broker.Settlement) error {
+func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes string, s *model.Settlement) error {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
 		return err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), numberWithID(ctx, seq), becomes,
 		record.EscapeReason(s.Reason), record.EscapeReason(s.Description), record.Escape(path), record.Escape(d.conn.Actor(ctx)),
-		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), broker.MaxHeaderSize, numbering.Required(ctx))
+		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), model.MaxHeaderSize, numbering.Required(ctx))
 	if err != nil {
 		return err
 	}
@@ -92,11 +93,11 @@ func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becom
 	case "OK":
 		return d.forgetForwarded(ctx, a[1:])
 	case "OTHER":
-		return broker.CheckMessageID(ctx, path, seq, otherID)
+		return model.CheckMessageID(ctx, path, seq, otherID)
 	case record.Renumbered:
 		return record.RenumberedError(path)
 	case "LARGE":
-		return broker.ErrHeaderSize.With("with these changes, message %d of %s would have more than %d bytes of them", seq, path, broker.MaxHeaderSize)
+		return broker.ErrHeaderSize.With("with these changes, message %d of %s would have more than %d bytes of them", seq, path, model.MaxHeaderSize)
 	case "HELD":
 		return heldError(path, seq, a[1:])
 	case "SEQUENCE":

@@ -6,6 +6,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // isTransfer reports whether path is that of a transfer dead-letter queue. Its messages have their own sequence numbers and their own target
@@ -13,23 +14,23 @@ import (
 func isTransfer(path string) bool { return broker.ParsePath(path).Sub == broker.SubTransfer }
 
 // resend sends the transfer dead letter seq of queue to the queue that rejected it. tell is the count that the event reports, or "" for no event.
-func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell string) (broker.Receipt, error) {
+func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell string) (model.Receipt, error) {
 	where := broker.FormatTransferDeadLetterPath(queue)
 	m, err := d.find(ctx, where, seq)
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	stay, err := d.stay(ctx, where, []*broker.Message{m})
 	if err == nil {
 		err = stay[0]
 	}
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "resend", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.Direct(), seq, tell,
 		record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
-		return broker.Receipt{}, err
+		return model.Receipt{}, err
 	}
 	return outcome(where, m, a)
 }
@@ -56,7 +57,7 @@ func (d *DeadLetters) stay(ctx context.Context, path string, letters []*broker.M
 			continue
 		}
 		why[i] = d.takes(ctx, path, m, status)
-		if ctx.Err() != nil || broker.Unanswered(why[i]) {
+		if ctx.Err() != nil || model.Unanswered(why[i]) {
 			return nil, why[i]
 		}
 	}

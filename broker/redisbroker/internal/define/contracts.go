@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // typesNotIn returns the entries of a contract that another one lacks or has with another sender, as the config file writes them.
@@ -19,12 +20,12 @@ func typesNotIn(contract, other broker.Contract) (entries []string) {
 
 // keepsGrownContract reports whether a change is left out because its file is from before the contract gained types. A host must still start
 // with such a file, and a rollback must still work.
-func (p *plan) keepsGrownContract(c *broker.Change, old, wanted broker.Definition) bool {
+func (p *plan) keepsGrownContract(c *model.Change, old, wanted broker.Definition) bool {
 	grown, isContract := old.(broker.Contract)
 	mayBeEarlier := p.origin.Yield || p.origin.Replaces > 0
 	if !isContract || !mayBeEarlier || len(typesNotIn(wanted.(broker.Contract), grown)) > 0 {
 		return false
 	}
-	c.Action, c.Detail = broker.ActionKeep, "a contract cannot lose message types; this file wants "+c.Detail
+	c.Action, c.Detail = model.ActionKeep, "a contract cannot lose message types; this file wants "+c.Detail
 	return true
 }

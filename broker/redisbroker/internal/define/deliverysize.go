@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // Some senders of webhooks never retry after a 413. So each queue, topic and template that a delivery can reach takes the largest one, whichever
@@ -133,10 +134,10 @@ func (p *plan) resizeOthers() {
 		if strings.HasSuffix(name, "*") {
 			r.Kind = broker.KindPluginTemplate
 		}
-		has := func(action string) func(broker.Change) bool {
-			return func(c broker.Change) bool { return c.Kind == string(r.Kind) && c.Name == name && c.Action == action }
+		has := func(action string) func(model.Change) bool {
+			return func(c model.Change) bool { return c.Kind == string(r.Kind) && c.Name == name && c.Action == action }
 		}
-		if isOutdated := p.named[r] != nil && slices.ContainsFunc(p.changes, has(broker.ActionKeep)); isOutdated || slices.Contains(p.gone, r) {
+		if isOutdated := p.named[r] != nil && slices.ContainsFunc(p.changes, has(model.ActionKeep)); isOutdated || slices.Contains(p.gone, r) {
 			continue
 		}
 		if m := p.plannedMark(r); w.arriving[name] > 0 && (m.DeliverySize != w.arriving[name] || m.HasStatedSize != w.isStated[name]) {
@@ -152,8 +153,8 @@ func (p *plan) resizeOthers() {
 		}
 		sized := p.withDeliverySize(planned)
 		if diff := broker.Altered(planned, sized); diff != "" {
-			c := broker.Change{Action: broker.ActionAlter, Kind: string(r.Kind), Name: name, Detail: diff + ", for a webhook's deliveries"}
-			p.changes = append(slices.DeleteFunc(p.changes, has(broker.ActionNone)), c)
+			c := model.Change{Action: model.ActionAlter, Kind: string(r.Kind), Name: name, Detail: diff + ", for a webhook's deliveries"}
+			p.changes = append(slices.DeleteFunc(p.changes, has(model.ActionNone)), c)
 			p.named[r] = sized
 			p.write(sized, p.was.NumberOf(name))
 			p.tell("definition_altered", r, "detail", c.Detail)

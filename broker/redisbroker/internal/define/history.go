@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // rememberedFiles is how many versions of config files the directory remembers.
@@ -22,7 +23,7 @@ func newerFiles(known *catalog.Known, origin *broker.Origin) []catalog.AppliedFi
 }
 
 // keepsNewer reports whether a change is left out because it would undo one of the newer files.
-func (p *plan) keepsNewer(c *broker.Change, m catalog.Mark) bool {
+func (p *plan) keepsNewer(c *model.Change, m catalog.Mark) bool {
 	r := broker.Ref{Kind: broker.EntityKind(c.Kind), Name: c.Name}
 	at := slices.IndexFunc(p.newer, func(f catalog.AppliedFile) bool {
 		// The Sources of a queue include those that only name it.
@@ -35,7 +36,7 @@ func (p *plan) keepsNewer(c *broker.Change, m catalog.Mark) bool {
 		c.Detail = "to define it again"
 	}
 	const text = "as newer definitions of %s set it; this file has earlier ones, and wants %s. To go back to them, run parley apply with it"
-	c.Action, c.Detail = broker.ActionKeep, fmt.Sprintf(text, p.newer[at].Source, c.Detail)
+	c.Action, c.Detail = model.ActionKeep, fmt.Sprintf(text, p.newer[at].Source, c.Detail)
 	p.keptNewer = append(p.keptNewer, r)
 	return true
 }
@@ -49,7 +50,7 @@ func (p *plan) remember() {
 	}
 	history := p.was.History()
 	if at := slices.IndexFunc(history, func(f catalog.AppliedFile) bool { return f.Digest == this.Digest }); at >= 0 {
-		isChange := func(c broker.Change) bool { return c.Action != broker.ActionNone && c.Action != broker.ActionKeep }
+		isChange := func(c model.Change) bool { return c.Action != model.ActionNone && c.Action != model.ActionKeep }
 		isOwn := func(f catalog.AppliedFile) bool { return f.Source == this.Source }
 		isCurrent := !slices.ContainsFunc(p.changes, isChange) && !slices.ContainsFunc(history[at+1:], isOwn)
 		if p.origin.IsStart || isCurrent && (history[at].ByApply || !this.ByApply) {

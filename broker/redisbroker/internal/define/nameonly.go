@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // isSetBy reports whether a queue has its settings from source. The marks of earlier releases have only Sources.
@@ -31,7 +32,7 @@ func (p *plan) leavesSettings(d broker.Definition, m catalog.Mark) bool {
 // addName plans an entry that leaves the settings. The file becomes an owner, so that the other file's prune leaves the queue.
 func (p *plan) addName(d broker.Definition, m catalog.Mark) {
 	r := d.Ref()
-	c := broker.Change{Action: broker.ActionNone, Kind: string(r.Kind), Name: r.Name}
+	c := model.Change{Action: model.ActionNone, Kind: string(r.Kind), Name: r.Name}
 	p.named[r] = p.was.Get(r)
 	if broker.Altered(p.named[r], d) != "" {
 		c.Detail = "this file only names it, so it keeps its settings"

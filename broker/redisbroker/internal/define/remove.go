@@ -14,6 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/dialog"
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Retirer takes queues and services out of use when their definitions are removed.
@@ -35,7 +36,7 @@ func NewRetirer(conn *conn.Client, dialogs *dialog.Dialogs, queues *inspect.Queu
 	return &Retirer{conn: conn, dialogs: dialogs, queues: queues, deadletters: deadletters, status: status}
 }
 
-// Defined implements broker.EntityAdmin.
+// Defined implements model.EntityAdmin.
 func (df *Definer) Defined(ctx context.Context) (broker.Definitions, error) {
 	if err := df.dir.Load(ctx); err != nil {
 		return broker.Definitions{}, err
@@ -43,20 +44,20 @@ func (df *Definer) Defined(ctx context.Context) (broker.Definitions, error) {
 	return df.dir.Now().Definitions(), nil
 }
 
-// Remove implements broker.EntityAdmin.
+// Remove implements model.EntityAdmin.
 func (df *Definer) Remove(ctx context.Context, r broker.Ref) error {
 	if r.Kind == broker.KindQueue {
-		return df.DeletePlanned(ctx, broker.PurgePlan{Path: r.Name, Last: broker.AnyNumber}, false)
+		return df.DeletePlanned(ctx, broker.PurgePlan{Path: r.Name, Last: model.AnyNumber}, false)
 	}
 	return df.remove(ctx, r, func(*plan) {})
 }
 
-// DeleteQueue implements broker.QueueAdmin.
+// DeleteQueue implements model.QueueAdmin.
 func (df *Definer) DeleteQueue(ctx context.Context, name string) error {
-	return df.DeletePlanned(ctx, broker.PurgePlan{Path: name, Last: broker.AnyNumber}, true)
+	return df.DeletePlanned(ctx, broker.PurgePlan{Path: name, Last: model.AnyNumber}, true)
 }
 
-// DeletePlanned implements broker.QueueAdmin.
+// DeletePlanned implements model.QueueAdmin.
 func (df *Definer) DeletePlanned(ctx context.Context, seen broker.PurgePlan, held bool) error {
 	seen.Path = broker.EntityName(seen.Path)
 	return df.remove(ctx, broker.Ref{Kind: broker.KindQueue, Name: seen.Path}, func(p *plan) {
@@ -188,7 +189,7 @@ func (rt *Retirer) retireOne(ctx context.Context, p *plan, q *broker.QueueInfo, 
 		force = "f"
 	}
 	switch seen, ok := p.purge[name]; {
-	case ok && seen.Last != broker.AnyNumber:
+	case ok && seen.Last != model.AnyNumber:
 		last = record.ProvenNumber(seen.Last, seen.Numbering)
 	case !ok:
 		if q.Counts.Total > 0 {
@@ -242,7 +243,7 @@ func (rt *Retirer) endService(ctx context.Context, name, queue string) error {
 		return err
 	}
 	for _, h := range open {
-		eff := broker.Effect{Kind: broker.EffectEnd, Conversation: h, Code: serviceDropped, Text: "The service " + name + " has been dropped."}
+		eff := model.Effect{Kind: model.EffectEnd, Conversation: h, Code: serviceDropped, Text: "The service " + name + " has been dropped."}
 		err := rt.dialogs.Verb(ctx, h, eff, serviceWait)
 		if err != nil && !errors.Is(err, broker.ErrUnknownConversation) && !errors.Is(err, broker.ErrConversationState) {
 			return fmt.Errorf("service %q is removed, but not all of its conversations are ended; repeat this: %w", name, err)

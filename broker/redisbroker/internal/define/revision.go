@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 func revisionInForce(m catalog.Mark) int64 {
@@ -34,7 +35,7 @@ func (p *plan) stampRevision(r broker.Ref, m *catalog.Mark) {
 }
 
 // yields reports whether a change is left out, or the whole plan rejected, because its file is outdated.
-func (p *plan) yields(c *broker.Change, m catalog.Mark) bool {
+func (p *plan) yields(c *model.Change, m catalog.Mark) bool {
 	if p.origin.Revision > m.Revision || p.origin.Revision == revisionInForce(m) || p.replaces(m) {
 		return false
 	}
@@ -50,7 +51,7 @@ func (p *plan) yields(c *broker.Change, m catalog.Mark) bool {
 	switch {
 	case m.Removed != 0:
 		what = "to define it again"
-	case c.Action == broker.ActionRemove:
+	case c.Action == model.ActionRemove:
 		what = "to remove it"
 	}
 	if !p.origin.Yield {
@@ -59,6 +60,6 @@ func (p *plan) yields(c *broker.Change, m catalog.Mark) bool {
 			"or go back to an earlier revision of the same file with parley apply --allow-rollback"
 		p.errs = append(p.errs, broker.ErrRevision.With(text, r, setter, mine, what))
 	}
-	c.Action, c.Detail = broker.ActionKeep, fmt.Sprintf("as %s set it; this file, %s, wants %s", setter, mine, what)
+	c.Action, c.Detail = model.ActionKeep, fmt.Sprintf("as %s set it; this file, %s, wants %s", setter, mine, what)
 	return true
 }

@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/schedule"
+	"parley/internal/model"
 	"parley/internal/text/near"
 )
 
@@ -31,7 +32,7 @@ func NewSchedules(conn *conn.Client, dir *catalog.Directory, promoter *promote.P
 
 // activated returns the recipients of a queue's queue_activation event, in the format of told.
 func (sc *Schedules) activated(known *catalog.Known, queue string) string {
-	return sc.told(known, broker.EventQueueActivation, queue)
+	return sc.told(known, model.EventQueueActivation, queue)
 }
 
 // told returns the queues to notify of a queue's event, prefixed with + if scripts can write to every queue directly.
@@ -174,7 +175,7 @@ func (sc *Schedules) store(ctx context.Context, prefix, lastWriter, version stri
 	return true, nil
 }
 
-// Schedules implements broker.EntityAdmin.
+// Schedules implements model.EntityAdmin.
 func (sc *Schedules) Schedules(ctx context.Context) ([]broker.ScheduleInfo, error) {
 	if err := sc.dir.Load(ctx); err != nil {
 		return nil, err
@@ -182,7 +183,7 @@ func (sc *Schedules) Schedules(ctx context.Context) ([]broker.ScheduleInfo, erro
 	return sc.registry.Describe(ctx, slices.Sorted(slices.Values(sc.dir.Now().Names(broker.KindSchedule))))
 }
 
-// PauseSchedule implements broker.EntityAdmin.
+// PauseSchedule implements model.EntityAdmin.
 func (df *Definer) PauseSchedule(ctx context.Context, name string, paused bool) error {
 	r := broker.Ref{Kind: broker.KindSchedule, Name: name}
 	if err := df.dir.Load(ctx); err != nil {

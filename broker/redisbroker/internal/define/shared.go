@@ -5,6 +5,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // Several named files may list one definition. A file may change it only if it has last stated the settings in force: otherwise it would undo
@@ -20,7 +21,7 @@ func (p *plan) othersThatState(m catalog.Mark) []string {
 
 // keepsOthers reports whether a change is left out, or the whole plan rejected, because it would undo another file's settings. A host whose
 // file has been an owner still starts, or one team's change would keep another's hosts down.
-func (p *plan) keepsOthers(c *broker.Change, m catalog.Mark) bool {
+func (p *plan) keepsOthers(c *model.Change, m catalog.Mark) bool {
 	others := p.othersThatState(m)
 	if len(others) == 0 || slices.Contains(m.StatedBy, p.origin.Source) {
 		return false
@@ -35,14 +36,14 @@ func (p *plan) keepsOthers(c *broker.Change, m catalog.Mark) bool {
 		const text = "%s has its settings from the file named %s, and this file would change them: %s. %s"
 		p.errs = append(p.errs, broker.ErrInUse.With(text, r, others[0], c.Detail, remedy))
 	}
-	c.Action, c.Detail = broker.ActionKeep, "as the file named "+others[0]+" set it; this file wants "+c.Detail+". "+remedy
+	c.Action, c.Detail = model.ActionKeep, "as the file named "+others[0]+" set it; this file wants "+c.Detail+". "+remedy
 	p.keptNewer = append(p.keptNewer, r)
 	return true
 }
 
 // withAgreement records which named files have the settings that the plan leaves.
 func (p *plan) withAgreement(r broker.Ref, action string, m catalog.Mark) catalog.Mark {
-	if action != broker.ActionNone {
+	if action != model.ActionNone {
 		m.StatedBy = nil
 	}
 	isStated := p.origin.IsNamed && (r.Kind != broker.KindQueue || !p.nameOnly[r.Name])

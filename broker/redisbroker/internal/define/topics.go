@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 )
 
@@ -42,7 +43,7 @@ func (p *plan) checkTopics() error {
 	}
 	queues := slices.SortedFunc(maps.Values(p.queues()), func(a, b broker.QueueSettings) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortFunc(services, func(a, b broker.Service) int { return strings.Compare(a.Name, b.Name) })
-	return broker.CheckTopics(queues, services)
+	return model.CheckTopics(queues, services)
 }
 
 // topicsLast orders sorted queue names with each topic after its subscriptions, because messages are routed by a topic's new rules as soon as it has their

@@ -16,12 +16,13 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/model"
 )
 
 // templatePlugins is the hash of the deployments of templates' plugins; see lib/deployment.lua.
 const templatePlugins = "template_plugins"
 
-// Deployments implements broker.Deployments.
+// Deployments implements model.Deployments.
 type Deployments struct {
 	hub  *wake.Hub
 	conn *conn.Client
@@ -30,13 +31,13 @@ type Deployments struct {
 // New returns the deployments of the namespace of conn.
 func New(hub *wake.Hub, conn *conn.Client) *Deployments { return &Deployments{hub: hub, conn: conn} }
 
-// Deployments implements broker.Deployments.
-func (ds *Deployments) Deployments(ctx context.Context) ([]broker.Deployment, error) {
+// Deployments implements model.Deployments.
+func (ds *Deployments) Deployments(ctx context.Context) ([]model.Deployment, error) {
 	stored, err := ds.conn.Redis().HGetAll(ctx, ds.conn.Keys().Key("plugins")).Result()
 	if err != nil {
 		return nil, ds.conn.Fault("list deployments", err)
 	}
-	all := make([]broker.Deployment, 0, len(stored))
+	all := make([]model.Deployment, 0, len(stored))
 	for plugin, text := range stored {
 		d, err := decode(record.Unescape(plugin), text)
 		if err != nil {
@@ -44,30 +45,30 @@ func (ds *Deployments) Deployments(ctx context.Context) ([]broker.Deployment, er
 		}
 		all = append(all, d)
 	}
-	slices.SortFunc(all, func(a, b broker.Deployment) int { return strings.Compare(a.Plugin, b.Plugin) })
+	slices.SortFunc(all, func(a, b model.Deployment) int { return strings.Compare(a.Plugin, b.Plugin) })
 	return all, nil
 }
 
-// Deployment implements broker.Deployments.
-func (ds *Deployments) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+// Deployment implements model.Deployments.
+func (ds *Deployments) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	replies, err := ds.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
 		pipe.HMGet(ctx, ds.conn.Keys().Key(templatePlugins), record.Escape(plugin))
 		pipe.HMGet(ctx, ds.conn.Keys().Key("plugins"), record.Escape(plugin))
 		return nil
 	})
 	if err != nil {
-		return broker.Deployment{}, ds.conn.Fault("read the deployment of "+plugin, err)
+		return model.Deployment{}, ds.conn.Fault("read the deployment of "+plugin, err)
 	}
 	for _, reply := range replies {
 		if text, found := reply.(*redis.SliceCmd).Val()[0].(string); found {
 			return decode(plugin, text)
 		}
 	}
-	return broker.Deployment{Plugin: plugin}, nil
+	return model.Deployment{Plugin: plugin}, nil
 }
 
 // OfTemplates returns the deployments of those templates' plugins that exist, in the order of names.
-func (ds *Deployments) OfTemplates(ctx context.Context, names []string) (all []broker.Deployment, err error) {
+func (ds *Deployments) OfTemplates(ctx context.Context, names []string) (all []model.Deployment, err error) {
 	const namesPerRead = 100
 	for names := range slices.Chunk(names, namesPerRead) {
 		fields := make([]string, len(names))
@@ -93,7 +94,7 @@ func (ds *Deployments) OfTemplates(ctx context.Context, names []string) (all []b
 }
 
 // decode reads what the script deploy has stored: revision|call|digests|JSON.
-func decode(plugin, text string) (d broker.Deployment, err error) {
+func decode(plugin, text string) (d model.Deployment, err error) {
 	if parts := strings.SplitN(text, "|", 4); len(parts) == 4 {
 		if d.Revision, err = strconv.ParseInt(parts[0], 10, 64); err == nil {
 			err = json.Unmarshal([]byte(parts[3]), &d)
@@ -107,8 +108,8 @@ func decode(plugin, text string) (d broker.Deployment, err error) {
 	return d, nil
 }
 
-// ChangeDeployment implements broker.Deployments.
-func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+// ChangeDeployment implements model.Deployments.
+func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error) {
 	args, err := ds.ChangeArgs(ctx, &was, &to)
 	if err == nil {
 		err = ds.change(ctx, args, to.Plugin)
@@ -128,7 +129,7 @@ const maxTogetherBytes = 16 << 20
 
 // ChangeTogether replaces those of read that changed has, by plugin, in one step. If any of read is stale, even one that is to stay, it changes
 // nothing and returns ErrDeployedMeanwhile. Each plugin must be in read once.
-func (ds *Deployments) ChangeTogether(ctx context.Context, read []broker.Deployment, changed map[string]broker.Deployment) (err error) {
+func (ds *Deployments) ChangeTogether(ctx context.Context, read []model.Deployment, changed map[string]model.Deployment) (err error) {
 	var all []any
 	var size int
 	for _, was := range read {
@@ -148,7 +149,7 @@ func (ds *Deployments) ChangeTogether(ctx context.Context, read []broker.Deploym
 }
 
 // Delete removes the record that was read, and the modules that nothing else uses.
-func (ds *Deployments) Delete(ctx context.Context, was broker.Deployment) error {
+func (ds *Deployments) Delete(ctx context.Context, was model.Deployment) error {
 	return ds.change(ctx, ds.DeleteArgs(ctx, &was), was.Plugin)
 }
 
@@ -156,7 +157,7 @@ func (ds *Deployments) Delete(ctx context.Context, was broker.Deployment) error 
 const recordArg = 4
 
 // ChangeArgs signs to, and returns the arguments of change_deployment in lib/deployment.lua.
-func (ds *Deployments) ChangeArgs(ctx context.Context, was, to *broker.Deployment) ([]any, error) {
+func (ds *Deployments) ChangeArgs(ctx context.Context, was, to *model.Deployment) ([]any, error) {
 	now, err := ds.conn.TimeWithin(ctx, ds.conn.Keys().Key(""), conn.FreshClock)
 	if err != nil {
 		return nil, err
@@ -171,7 +172,7 @@ func (ds *Deployments) ChangeArgs(ctx context.Context, was, to *broker.Deploymen
 }
 
 // DeleteArgs is ChangeArgs for a deletion.
-func (ds *Deployments) DeleteArgs(ctx context.Context, was *broker.Deployment) []any {
+func (ds *Deployments) DeleteArgs(ctx context.Context, was *model.Deployment) []any {
 	plugin := record.Escape(was.Plugin)
 	return []any{plugin, was.Revision, ds.conn.CallNumber(), "", "", "type", "plugin_deleted", "queue", "", "plugin", plugin, "client", record.Escape(ds.conn.Actor(ctx))}
 }
@@ -196,7 +197,7 @@ func Refusal(reply []string, plugin string) error {
 	case "MOVED":
 		return broker.ErrDeployedMeanwhile.With("plugin %s", plugin)
 	case "LOST":
-		return broker.ErrUnknownModule.With("module %s of plugin %s is not in Redis: deploy it again", broker.ShortDigest(reply[1]), plugin)
+		return broker.ErrUnknownModule.With("module %s of plugin %s is not in Redis: deploy it again", model.ShortDigest(reply[1]), plugin)
 	}
 	return nil
 }
@@ -208,26 +209,26 @@ func (ds *Deployments) Announce(ctx context.Context, plugin string) {
 }
 
 // sign sets the deployment time and client of each new version, and of a return to an earlier one.
-func (ds *Deployments) sign(ctx context.Context, was, d *broker.Deployment, now time.Time) {
+func (ds *Deployments) sign(ctx context.Context, was, d *model.Deployment, now time.Time) {
 	d.History = slices.Clone(d.History)
 	_, isReplaced := d.Version(was.Digest) // and not withdrawn, which leaves no trace
 	for i := range d.History {
 		if v := &d.History[i]; v.Time.IsZero() {
 			v.Time, v.Switch = now.UTC(), nil
 		} else if v.Digest == d.Digest && was.Digest != d.Digest && isReplaced {
-			v.Switch = &broker.Switch{Time: now.UTC(), Client: ds.conn.Actor(ctx)}
+			v.Switch = &model.Switch{Time: now.UTC(), Client: ds.conn.Actor(ctx)}
 		}
 		if v := &d.History[i]; v.Client == "" {
 			v.Client = ds.conn.Actor(ctx)
 		}
 		if v := &d.History[i]; v.Promotion != nil && v.Promotion.Client == "" {
-			v.Promotion = &broker.Promotion{Client: ds.conn.Actor(ctx)}
+			v.Promotion = &model.Promotion{Client: ds.conn.Actor(ctx)}
 		}
 	}
 }
 
 // event returns the event fields for a change, or none if the same version keeps running.
-func (ds *Deployments) event(ctx context.Context, was, to *broker.Deployment) []any {
+func (ds *Deployments) event(ctx context.Context, was, to *model.Deployment) []any {
 	by := record.Escape(ds.conn.Actor(ctx))
 	switch {
 	case was.Digest != to.Digest:
@@ -276,7 +277,7 @@ func (ds *Deployments) publish(ctx context.Context, hint string) {
 // their deploys may wait for it.
 const lateChanges = 16
 
-// WatchDeployments implements broker.Deployments.
+// WatchDeployments implements model.Deployments.
 func (ds *Deployments) WatchDeployments(ctx context.Context, changed func(plugin string)) error {
 	known, _ := ds.fingerprints(ctx, lateChanges) // after a failure, the first poll reports every plugin
 	defer ds.hub.ListenPlugins(changed)()
@@ -331,8 +332,8 @@ func changedFields(before, after map[string]string) (fields []string) {
 	return fields
 }
 
-// TellUndeployed implements broker.Deployments.
+// TellUndeployed implements model.Deployments.
 func (ds *Deployments) TellUndeployed(ctx context.Context, plugin, digest, kept, reason string) error {
-	e := []any{"type", "plugin_refused", "queue", "", "plugin", record.Escape(plugin), "digest", digest, "kept", kept, "reason", record.Escape(broker.Truncate(reason)), "client", record.Escape(ds.conn.ClientName())}
+	e := []any{"type", "plugin_refused", "queue", "", "plugin", record.Escape(plugin), "digest", digest, "kept", kept, "reason", record.Escape(model.Truncate(reason)), "client", record.Escape(ds.conn.ClientName())}
 	return ds.conn.Fault("tell that plugin "+plugin+" was refused", ds.conn.NamespaceEvent(ctx, e...))
 }

@@ -14,6 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // holdTime is how long a hold lasts without a pinned job. Holds and pins are in different slots, so it must cover the time between them.
@@ -22,19 +23,19 @@ const holdTime = time.Hour
 const holdsPerTrip = 500
 
 type hold struct {
-	broker.HeldVersion
+	model.HeldVersion
 	renewed string // in milliseconds, as stored
 }
 
-// HoldVersion implements broker.Workflows.
-func (ds *Deployments) HoldVersion(ctx context.Context, version broker.HeldVersion) error {
+// HoldVersion implements model.Workflows.
+func (ds *Deployments) HoldVersion(ctx context.Context, version model.HeldVersion) error {
 	text, err := json.Marshal(version)
 	if err != nil {
-		return broker.ErrInvalid.With("version %s: %v", broker.ShortDigest(version.Digest), err)
+		return broker.ErrInvalid.With("version %s: %v", model.ShortDigest(version.Digest), err)
 	}
 	answer, err := ds.changeHold(ctx, version.Digest, version.Queue, "hold", string(text))
 	if answer == "LOST" {
-		return broker.ErrUnknownModule.With("module %s is not in Redis: deploy it again", broker.ShortDigest(version.Digest))
+		return broker.ErrUnknownModule.With("module %s is not in Redis: deploy it again", model.ShortDigest(version.Digest))
 	}
 	return err
 }
@@ -72,9 +73,9 @@ func (ds *Deployments) holds(ctx context.Context, plugin string) ([]hold, error)
 	for field, value := range stored {
 		digest, queue, _ := strings.Cut(field, " ")
 		renewed, version, _ := strings.Cut(value, "|")
-		h := hold{broker.HeldVersion{Queue: record.Unescape(queue)}, renewed}
+		h := hold{model.HeldVersion{Queue: record.Unescape(queue)}, renewed}
 		if err := json.Unmarshal([]byte(version), &h.HeldVersion); err != nil {
-			return nil, broker.ErrCorrupt.With("the hold of module %s: %v", broker.ShortDigest(digest), err)
+			return nil, broker.ErrCorrupt.With("the hold of module %s: %v", model.ShortDigest(digest), err)
 		}
 		all = append(all, h)
 	}
@@ -101,22 +102,22 @@ func (ds *Deployments) countJobs(ctx context.Context, holds []hold) error {
 	return nil
 }
 
-// HeldVersions implements broker.Workflows.
-func (ds *Deployments) HeldVersions(ctx context.Context) ([]broker.HeldVersion, error) {
+// HeldVersions implements model.Workflows.
+func (ds *Deployments) HeldVersions(ctx context.Context) ([]model.HeldVersion, error) {
 	return ds.HeldVersionsOf(ctx, "*")
 }
 
 // HeldVersionsOf is HeldVersions for a template's plugin.
-func (ds *Deployments) HeldVersionsOf(ctx context.Context, plugin string) ([]broker.HeldVersion, error) {
+func (ds *Deployments) HeldVersionsOf(ctx context.Context, plugin string) ([]model.HeldVersion, error) {
 	all, err := ds.holds(ctx, plugin)
-	versions := make([]broker.HeldVersion, len(all))
+	versions := make([]model.HeldVersion, len(all))
 	for i := range all {
 		versions[i] = all[i].HeldVersion
 	}
 	return versions, err
 }
 
-// ReleaseVersions implements broker.Workflows.
+// ReleaseVersions implements model.Workflows.
 func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
 	all, err := ds.holds(ctx, "*")
 	if err != nil || len(all) == 0 {
@@ -132,7 +133,7 @@ func (ds *Deployments) ReleaseVersions(ctx context.Context) error {
 }
 
 // ReleaseVersionsOf ends the chosen holds of a template's plugin, however recent they are.
-func (ds *Deployments) ReleaseVersionsOf(ctx context.Context, queue string, isChosen func(broker.HeldVersion) bool) error {
+func (ds *Deployments) ReleaseVersionsOf(ctx context.Context, queue string, isChosen func(model.HeldVersion) bool) error {
 	all, err := ds.holds(ctx, queue)
 	for _, h := range all {
 		if err == nil && h.Queue == queue && isChosen(h.HeldVersion) {

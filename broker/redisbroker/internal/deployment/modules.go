@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -21,7 +22,7 @@ const chunkBytes = 512 << 10
 
 const cleanupTimeout = 2 * time.Second
 
-// StoreModule implements broker.Deployments. It evicts nothing, and removes what it has written if it fails.
+// StoreModule implements model.Deployments. It evicts nothing, and removes what it has written if it fails.
 func (ds *Deployments) StoreModule(ctx context.Context, code []byte) (digest string, err error) {
 	u := ds.newUpload(code)
 	return u.digest, u.run(ctx)
@@ -120,14 +121,14 @@ func (u upload) writeChunks(ctx context.Context, key string, chunks [][]byte, fi
 		if err := u.conn.Redis().HSet(ctx, key, strconv.Itoa(i), chunks[i]).Err(); server.IsFull(err) {
 			return u.noRoom("it became full during the upload")
 		} else if err != nil {
-			return u.conn.Fault("store module "+broker.ShortDigest(u.digest), err)
+			return u.conn.Fault("store module "+model.ShortDigest(u.digest), err)
 		}
 	}
 	return nil
 }
 
 func (u upload) errPartRemoved() error {
-	return broker.ErrUnknownModule.With("a part of module %s was removed during its upload: deploy it again", broker.ShortDigest(u.digest))
+	return broker.ErrUnknownModule.With("a part of module %s was removed during its upload: deploy it again", model.ShortDigest(u.digest))
 }
 
 // requireRoom rejects an upload that would fill the node of a key. It passes if Redis does not report its memory.
@@ -192,13 +193,13 @@ func (h head) pointer() (p pointer, isPacked bool) {
 func (ds *Deployments) readHead(ctx context.Context, digest string) (head, error) {
 	fields, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Key("module:"+digest), "chunks", "0").Result()
 	if err != nil {
-		return head{}, ds.conn.Fault("read module "+broker.ShortDigest(digest), err)
+		return head{}, ds.conn.Fault("read module "+model.ShortDigest(digest), err)
 	}
 	texts := conn.ToStrings(fields)
 	return head{fields[0] != nil, int(record.Int(texts[0])), texts[1]}, nil
 }
 
-// Module implements broker.Deployments. It reads both layouts.
+// Module implements model.Deployments. It reads both layouts.
 func (ds *Deployments) Module(ctx context.Context, digest string) ([]byte, error) {
 	h, err := ds.readHead(ctx, digest)
 	if err != nil {
@@ -223,7 +224,7 @@ func (ds *Deployments) read(ctx context.Context, digest string, h head) (code []
 		return nil, err
 	}
 	if found := digestOf(code); found != digest {
-		return nil, broker.ErrCorrupt.With("module %s has another sha256, %s: deploy it again", broker.ShortDigest(digest), found)
+		return nil, broker.ErrCorrupt.With("module %s has another sha256, %s: deploy it again", model.ShortDigest(digest), found)
 	}
 	return code, nil
 }
@@ -233,9 +234,9 @@ func (ds *Deployments) readPlain(ctx context.Context, digest string, h head) ([]
 	code := append(make([]byte, 0, min(max(h.chunks, 0), mostReserved)*chunkBytes), h.firstChunk...)
 	code, err := ds.appendChunks(ctx, code, ds.conn.Keys().Key("module:"+digest), 1, h.chunks)
 	if !h.exists || server.IsNil(err) {
-		return nil, broker.ErrUnknownModule.With("module %s is not in Redis", broker.ShortDigest(digest))
+		return nil, broker.ErrUnknownModule.With("module %s is not in Redis", model.ShortDigest(digest))
 	}
-	return code, ds.conn.Fault("read module "+broker.ShortDigest(digest), err)
+	return code, ds.conn.Fault("read module "+model.ShortDigest(digest), err)
 }
 
 func (ds *Deployments) appendChunks(ctx context.Context, to []byte, key string, first, end int) ([]byte, error) {

@@ -11,12 +11,13 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 const modulesPerTrip = 500
 
 // References follows the versions of all plugins and workflows to their content. On a Cluster, a node can lose that while they remain.
-func (ds *Deployments) References(ctx context.Context) ([]broker.ModuleReference, error) {
+func (ds *Deployments) References(ctx context.Context) ([]model.ModuleReference, error) {
 	all, err := ds.listReferences(ctx)
 	if err != nil {
 		return nil, err
@@ -45,16 +46,16 @@ func (ds *Deployments) References(ctx context.Context) ([]broker.ModuleReference
 }
 
 // listReferences returns them by plugin and digest.
-func (ds *Deployments) listReferences(ctx context.Context) ([]broker.ModuleReference, error) {
+func (ds *Deployments) listReferences(ctx context.Context) ([]model.ModuleReference, error) {
 	held, err := ds.HeldVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found := map[string]broker.ModuleReference{}
-	add := func(plugin string, v broker.DeployedVersion, isOfTemplate, isNeeded bool) {
+	found := map[string]model.ModuleReference{}
+	add := func(plugin string, v model.DeployedVersion, isOfTemplate, isNeeded bool) {
 		key := plugin + " " + v.Digest
 		r := found[key]
-		found[key] = broker.ModuleReference{
+		found[key] = model.ModuleReference{
 			Plugin: plugin, Digest: v.Digest, Signatures: append(r.Signatures, v.Signatures...), IsOfTemplate: isOfTemplate, IsNeeded: isNeeded || r.IsNeeded,
 		}
 	}
@@ -82,7 +83,7 @@ func (ds *Deployments) listReferences(ctx context.Context) ([]broker.ModuleRefer
 			add(v.Plugin, v.DeployedVersion, ofTemplates[v.Plugin], true)
 		}
 	}
-	all := make([]broker.ModuleReference, 0, len(found))
+	all := make([]model.ModuleReference, 0, len(found))
 	for _, key := range slices.Sorted(maps.Keys(found)) {
 		all = append(all, found[key])
 	}

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Field names of a trial's counts. The count for a field in which a shadow differed has the prefix differs, and its example the prefix seen.
@@ -28,8 +29,8 @@ const (
 	currentRequests, currentUnanswered = "current_requests", "current_unanswered"
 )
 
-// CountTrial implements broker.Deployments.
-func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int64, own broker.TrialReport) (broker.Trial, []uint16, error) {
+// CountTrial implements model.Deployments.
+func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int64, own model.TrialReport) (model.Trial, []uint16, error) {
 	counts := countsOf(&own.Trial)
 	args := append([]any{record.Escape(plugin), trial, own.Known, len(counts) / 2}, counts...)
 	for _, part := range own.WentBack {
@@ -38,11 +39,11 @@ func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int6
 	// A call is not repeated here: it may have counted.
 	v, err := ds.conn.Run(ctx, "trial", ds.conn.Keys().Key("version"), args...)
 	if err != nil {
-		return broker.Trial{}, nil, ds.conn.Fault("count the trial of plugin "+plugin, err)
+		return model.Trial{}, nil, ds.conn.Fault("count the trial of plugin "+plugin, err)
 	}
 	answer := conn.ToStrings(v)
 	if len(answer) < 2 {
-		return broker.Trial{}, nil, broker.ErrDeployedMeanwhile.With("the trial of plugin %s is over", plugin)
+		return model.Trial{}, nil, broker.ErrDeployedMeanwhile.With("the trial of plugin %s is over", plugin)
 	}
 	if len(own.WentBack) > 0 {
 		ds.publish(ctx, "p "+plugin) // so that the other hosts fetch the fallen-back partitions at once
@@ -51,7 +52,7 @@ func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int6
 	for _, text := range strings.FieldsFunc(answer[0], func(r rune) bool { return r == ',' }) {
 		part, err := strconv.ParseUint(text, 10, 16)
 		if err != nil {
-			return broker.Trial{}, nil, broker.ErrCorrupt.With("trial of plugin %s: %v", plugin, err)
+			return model.Trial{}, nil, broker.ErrCorrupt.With("trial of plugin %s: %v", plugin, err)
 		}
 		parts = append(parts, uint16(part))
 	}
@@ -62,11 +63,11 @@ func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int6
 	return trialOf(stored), parts, nil
 }
 
-// Trial implements broker.Deployments.
-func (ds *Deployments) Trial(ctx context.Context, plugin string, trial int64) (broker.Trial, error) {
+// Trial implements model.Deployments.
+func (ds *Deployments) Trial(ctx context.Context, plugin string, trial int64) (model.Trial, error) {
 	stored, err := ds.conn.Redis().HGetAll(ctx, ds.conn.Keys().Key("trial:"+record.Escape(plugin))).Result()
 	if err != nil {
-		return broker.Trial{}, ds.conn.Fault("read the trial of plugin "+plugin, err)
+		return model.Trial{}, ds.conn.Fault("read the trial of plugin "+plugin, err)
 	}
 	if stored["trial"] != strconv.FormatInt(trial, 10) {
 		stored = nil
@@ -75,7 +76,7 @@ func (ds *Deployments) Trial(ctx context.Context, plugin string, trial int64) (b
 }
 
 // countsOf is what the script adds: names and numbers, without those that are 0.
-func countsOf(t *broker.Trial) (counts []any) {
+func countsOf(t *model.Trial) (counts []any) {
 	add := func(name string, n int64) {
 		if n != 0 {
 			counts = append(counts, name, n)
@@ -109,27 +110,27 @@ func countsOf(t *broker.Trial) (counts []any) {
 }
 
 // trialOf reads what the script has stored.
-func trialOf(stored map[string]string) broker.Trial {
+func trialOf(stored map[string]string) model.Trial {
 	number := func(name string) int64 {
 		n, _ := strconv.ParseInt(stored[name], 10, 64)
 		return max(n, 0) // a host may take back a job's count before another has reported it
 	}
-	t := broker.Trial{
-		Canary:   broker.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), FailedAlong: number(canaryAlong), Discarded: number(canaryDiscarded)},
-		Current:  broker.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs), FailedAlong: number(currentAlong)},
+	t := model.Trial{
+		Canary:   model.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), FailedAlong: number(canaryAlong), Discarded: number(canaryDiscarded)},
+		Current:  model.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs), FailedAlong: number(currentAlong)},
 		Waiting:  number(canaryWaiting),
 		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
-		Differences: map[string]broker.FieldDifference{},
+		Differences: map[string]model.FieldDifference{},
 
-		CanaryRequests:  broker.Tally{Units: number(canaryRequests), Failed: number(canaryUnanswered)},
-		CurrentRequests: broker.Tally{Units: number(currentRequests), Failed: number(currentUnanswered)},
+		CanaryRequests:  model.Tally{Units: number(canaryRequests), Failed: number(canaryUnanswered)},
+		CurrentRequests: model.Tally{Units: number(currentRequests), Failed: number(currentUnanswered)},
 		StoppedService:  stored[stoppedService],
 	}
 	for name := range stored {
 		if field, ok := strings.CutPrefix(name, differs); ok {
 			at, queue, _ := strings.Cut(stored[seen+field], " ")
 			n, _ := strconv.ParseInt(at, 10, 64)
-			t.Differences[field] = broker.FieldDifference{Count: number(name), Queue: queue, SequenceNumber: n}
+			t.Differences[field] = model.FieldDifference{Count: number(name), Queue: queue, SequenceNumber: n}
 		}
 	}
 	return t

@@ -12,10 +12,11 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
-// CommitDead implements broker.DeadLetters.
-func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Message, state broker.GroupState, effects []broker.Effect) error {
+// CommitDead implements model.DeadLetters.
+func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Message, state broker.GroupState, effects []model.Effect) error {
 	queue := broker.ParsePath(path).Entity
 	if _, err := ds.dir.QueueEntry(ctx, queue); err != nil {
 		return err
@@ -27,11 +28,11 @@ func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Messag
 	c := &effect.List{Neffects: 1}
 	c.Effects = []any{1, "R", m.SequenceNumber, lock, stateText(state), record.Escape(ds.conn.Actor(ctx))}
 	for i := range effects {
-		if effects[i].Kind == broker.EffectBegin {
+		if effects[i].Kind == model.EffectBegin {
 			c.Ids = append(c.Ids, effects[i].Conversation)
 		}
 	}
-	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &broker.Unit{Group: lock}, effects); err != nil {
+	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &model.Unit{Group: lock}, effects); err != nil {
 		return err
 	}
 	v, err := ds.senders.Sender(queue).Work(ctx, c, "")

@@ -10,9 +10,10 @@ import (
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
-// SessionState implements broker.Sessions.
+// SessionState implements model.Sessions.
 func (ds *Dialogs) SessionState(ctx context.Context, queue, session string) (broker.GroupState, error) {
 	if _, err := ds.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
@@ -37,7 +38,7 @@ func (ds *Dialogs) SessionsWithState(ctx context.Context, queue string) (int64, 
 	return int64(len(found)), err
 }
 
-// DialogState implements broker.DialogInspector.
+// DialogState implements model.DialogInspector.
 func (ds *Dialogs) DialogState(ctx context.Context, handle string) (broker.GroupState, error) {
 	prefix, lock, err := ds.group(ctx, handle)
 	if err != nil {
@@ -76,7 +77,7 @@ func (ds *Dialogs) GroupState(ctx context.Context, prefix, lock string) (broker.
 	return state, nil
 }
 
-// SetSessionState implements broker.Sessions.
+// SetSessionState implements model.Sessions.
 func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, change broker.GroupState) error {
 	e, err := ds.dir.QueueEntry(ctx, queue)
 	if err != nil {
@@ -88,15 +89,15 @@ func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, c
 	if session == "" {
 		return broker.ErrInvalid.With("the session id is empty: a message without a session has no state")
 	}
-	if err := broker.CheckID("session id", session, broker.MaxIDChars); err != nil {
+	if err := model.CheckID("session id", session, model.MaxIDChars); err != nil {
 		return err
 	}
 	size := 0
-	var effects []broker.Effect
+	var effects []model.Effect
 	for _, key := range slices.Sorted(maps.Keys(change)) {
-		eff := broker.Effect{Kind: broker.EffectPutState, Key: key, Value: change[key]}
+		eff := model.Effect{Kind: model.EffectPutState, Key: key, Value: change[key]}
 		if eff.Value == nil {
-			eff.Kind = broker.EffectDeleteState
+			eff.Kind = model.EffectDeleteState
 		}
 		size += len(key) + len(eff.Value)
 		effects = append(effects, eff)
@@ -108,7 +109,7 @@ func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, c
 		return nil
 	}
 	c := &effect.List{}
-	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &broker.Unit{Group: record.SessionGroup(session)}, effects); err != nil {
+	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &model.Unit{Group: record.SessionGroup(session)}, effects); err != nil {
 		return err
 	}
 	v, err := ds.senders.Sender(queue).Work(ctx, c, "")

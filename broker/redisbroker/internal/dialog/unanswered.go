@@ -12,13 +12,14 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // maxRequests is how far an initiator's sends may be ahead of its replies. One that sends more is streaming.
 const maxRequests = 3
 
 // UnansweredRequests is redisbroker.Broker.UnansweredRequests.
-func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []broker.UnansweredRequest, next uint64, err error) {
+func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []model.UnansweredRequest, next uint64, err error) {
 	defer func() { err = ds.conn.Fault("look for unanswered requests of queue "+queue, err) }()
 	if len(handles) == 0 {
 		var open map[string]record.Conversation
@@ -164,7 +165,7 @@ func (ds *Dialogs) awaitedByTheirJobs(ctx context.Context, queue string, handles
 func isBusy(e *broker.Endpoint) bool { return e.Waiting+e.InTransmission > 0 || !e.TimerDue.IsZero() }
 
 // withIdleTargets returns the requests of those initiators whose target has nothing left to do.
-func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiators []broker.Endpoint) (found []broker.UnansweredRequest, _ error) {
+func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiators []broker.Endpoint) (found []model.UnansweredRequest, _ error) {
 	byTarget := map[string]broker.Endpoint{}
 	for _, e := range initiators {
 		byTarget[e.FarHandle] = e
@@ -180,7 +181,7 @@ func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiat
 	}
 	sizes, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Prefix(farQueue)+"gr", groups...).Result()
 	for i, size := range conn.ToStrings(sizes) {
-		request := broker.UnansweredRequest{Initiator: byTarget[targets[i].Handle], FarQueue: farQueue}
+		request := model.UnansweredRequest{Initiator: byTarget[targets[i].Handle], FarQueue: farQueue}
 		if !strings.HasSuffix(size, "|1") {
 			request.SharedGroup = targets[i].Group
 		}

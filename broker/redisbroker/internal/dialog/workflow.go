@@ -8,11 +8,12 @@ import (
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // checkOutsider rejects all but an END of a workflow's endpoint. Its journal would not know of a send, and its queue cannot take a timer.
-func (ds *Dialogs) checkOutsider(queue string, e *broker.Effect) error {
-	if q, _ := ds.dir.Now().Queue(queue); q.Settings.Jobs.On() && e.Conversation != "" && e.Kind != broker.EffectEnd {
+func (ds *Dialogs) checkOutsider(queue string, e *model.Effect) error {
+	if q, _ := ds.dir.Now().Queue(queue); q.Settings.Jobs.On() && e.Conversation != "" && e.Kind != model.EffectEnd {
 		return broker.ErrNotForJobs.With("this side of conversation %s belongs to a workflow, so it can only be ended; use the service's handle", e.Conversation)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // Encoder checks the effects that a handler stages, and writes them as the scripts take them.
@@ -54,16 +55,16 @@ func (c *List) JoinBatch(u, size int) {
 }
 
 // EncodeEffects adds the effects of unit number u to a call.
-func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue string, unit *broker.Unit, effects []broker.Effect) error {
-	if last := len(effects) - 1; last >= 0 && effects[last].Kind == broker.EffectReceipt {
+func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue string, unit *model.Unit, effects []model.Effect) error {
+	if last := len(effects) - 1; last >= 0 && effects[last].Kind == model.EffectReceipt {
 		if err := c.AddReceipt(u, effects[last].Receipt); err != nil {
 			return err
 		}
-		effects = slices.DeleteFunc(slices.Clone(effects), func(e broker.Effect) bool { return !e.SettlesMessage() })
+		effects = slices.DeleteFunc(slices.Clone(effects), func(e model.Effect) bool { return !e.SettlesMessage() })
 	}
 	if known := en.dir.Now(); known.IsPlugin(queue) {
 		// Hosts check the grants of one config file, but another file may have a template too.
-		if slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Queue != queue && known.IsPlugin(e.Queue) }) {
+		if slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Queue != queue && known.IsPlugin(e.Queue) }) {
 			return broker.ErrForbidden.With("a template's plugin cannot reach the queue of another; narrow the grants of its template")
 		}
 		effects = fromPlugin(queue, effects)
@@ -74,10 +75,10 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if IsDialogCall(&effects[i]) {
 			continue
 		}
-		if e := &effects[i]; e.Kind == broker.EffectBegin {
+		if e := &effects[i]; e.Kind == model.EffectBegin {
 			lastBegun = e.Conversation
 			en.endpoints.NoteBegin(lastBegun)
-		} else if e.Kind == broker.EffectSend && e.Conversation != lastBegun {
+		} else if e.Kind == model.EffectSend && e.Conversation != lastBegun {
 			handles = append(handles, e.Conversation)
 		}
 	}
@@ -97,7 +98,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if id := effects[i].Message.MessageID; id != "" {
 			c.Ids = append(c.Ids, id)
 		}
-		if effects[i].Kind == broker.EffectBegin { // later effects of this unit may use the new dialog
+		if effects[i].Kind == model.EffectBegin { // later effects of this unit may use the new dialog
 			info = withBegun(info, &effects[i])
 		}
 		args, err := en.encodeEffect(ctx, en.conn.Keys().Prefix(queue), &effects[i], unit, info, &ids)
@@ -110,7 +111,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if effects[i].IsText {
 			c.markText(u, args)
 		}
-		growsState = growsState || effects[i].Kind == broker.EffectPutState
+		growsState = growsState || effects[i].Kind == model.EffectPutState
 	}
 	if growsState {
 		en.limitState(c, u, queue)
@@ -127,7 +128,7 @@ func (en *Encoder) limitState(c *List, u int, queue string) {
 }
 
 // withBegun adds the immutable endpoint fields of a dialog that this unit begins.
-func withBegun(info map[string]*record.Endpoint, e *broker.Effect) map[string]*record.Endpoint {
+func withBegun(info map[string]*record.Endpoint, e *model.Effect) map[string]*record.Endpoint {
 	if info == nil {
 		info = map[string]*record.Endpoint{}
 	}
@@ -139,7 +140,7 @@ func withBegun(info map[string]*record.Endpoint, e *broker.Effect) map[string]*r
 	return info
 }
 
-func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Effect, unit *broker.Unit, info map[string]*record.Endpoint, ids *identities) ([]any, error) {
+func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *model.Effect, unit *model.Unit, info map[string]*record.Endpoint, ids *identities) ([]any, error) {
 	group := ""
 	if unit != nil {
 		group = unit.Group
@@ -148,7 +149,7 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 		return en.encodeDialogCall(ctx, ids.queue, &unit.Messages[0], e)
 	}
 	switch e.Kind {
-	case broker.EffectSend:
+	case model.EffectSend:
 		known, endpoint := en.dir.Now(), info[e.Conversation]
 		code, text, err := known.Arrival(ctx, endpoint, &e.Message)
 		if err != nil {
@@ -163,67 +164,67 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *broker.Ef
 			rest = record.WithJobOptions(rest, &e.Message, "")
 		}
 		return []any{"S", e.Conversation, body.Mark(record.WithUID(rest, ids.next(e).uid)), body.Bytes, code, text}, nil
-	case broker.EffectSendTo:
+	case model.EffectSendTo:
 		return en.encodeSendTo(e, ids.next(en.identifying(e)), en.isSentBack(e, ids)), nil
-	case broker.EffectBegin:
+	case model.EffectBegin:
 		return encodeBegin(e), nil
-	case broker.EffectEnd:
+	case model.EffectEnd:
 		code := ""
 		if e.Code != 0 {
 			code = strconv.Itoa(e.Code)
 		}
 		mode := record.Flag(e.Cleanup)
-		if e.Reason == broker.ReasonNoConversation {
+		if e.Reason == model.ReasonNoConversation {
 			mode = "keep" // dead-letter the unread messages
 		}
 		return []any{"E", e.Conversation, code, strings.ToValidUTF8(e.Text, "\uFFFD"), mode, record.Context(&e.Message)}, nil
-	case broker.EffectTimer:
+	case model.EffectTimer:
 		return en.encodeTimer(ctx, prefix, e)
-	case broker.EffectCancelTimer:
+	case model.EffectCancelTimer:
 		return []any{"X", e.Conversation}, nil
-	case broker.EffectMove:
+	case model.EffectMove:
 		return []any{"M", e.Conversation, record.DialogGroup(e.Group)}, nil
-	case broker.EffectCommandEnd:
+	case model.EffectCommandEnd:
 		return []any{"C", record.Escape(e.Queue), "end", e.Conversation, strconv.Itoa(e.Code), strings.ToValidUTF8(e.Text, "\uFFFD"), ""}, nil
-	case broker.EffectCommandEnable:
+	case model.EffectCommandEnable:
 		return []any{"C", record.Escape(e.Queue), "enable", "", "", "", strconv.FormatInt(e.Epoch, 10)}, nil
-	case broker.EffectDeadLetter:
+	case model.EffectDeadLetter:
 		if err := checkSingle(unit, e); err != nil {
 			return nil, err
 		}
 		return []any{"D", unit.Messages[e.Index].Ref, record.EscapeReason(e.Reason), record.EscapeReason(e.Text)}, nil
-	case broker.EffectDefer:
+	case model.EffectDefer:
 		if err := checkSingle(unit, e); err != nil {
 			return nil, err
 		}
 		return []any{"F", unit.Messages[e.Index].Ref}, nil
-	case broker.EffectRetry:
+	case model.EffectRetry:
 		return encodeRetry(unit, e)
-	case broker.EffectJobResult:
+	case model.EffectJobResult:
 		return encodeResult(unit, e), nil
-	case broker.EffectJournal:
+	case model.EffectJournal:
 		return append([]any{"W"}, record.JournalArgs(&unit.Messages[0], e.Journal)...), nil
-	case broker.EffectChild:
+	case model.EffectChild:
 		return en.encodeChild(unit, e), nil
-	case broker.EffectSignal, broker.EffectCancelJob:
+	case model.EffectSignal, model.EffectCancelJob:
 		return encodeSignal(e, ids.next(e).uid, ids.queue, unit), nil
-	case broker.EffectPutState:
+	case model.EffectPutState:
 		return []any{"P", group, record.Escape(e.Key), e.Value}, nil
-	case broker.EffectDeleteState:
+	case model.EffectDeleteState:
 		return []any{"Z", group, record.Escape(e.Key)}, nil
 	}
 	return nil, broker.ErrNotAvailable.With("effect %d", e.Kind)
 }
 
 // overruled reports whether a later effect overrides effect i's dead-letter, retry or defer of the same message. The last one wins.
-func overruled(effects []broker.Effect, i int) bool {
-	return effects[i].SettlesMessage() && slices.ContainsFunc(effects[i+1:], func(e broker.Effect) bool {
+func overruled(effects []model.Effect, i int) bool {
+	return effects[i].SettlesMessage() && slices.ContainsFunc(effects[i+1:], func(e model.Effect) bool {
 		return e.SettlesMessage() && e.Index == effects[i].Index
 	})
 }
 
 // checkDefer checks that an EffectDefer names a message of the unit that can be deferred.
-func checkDefer(unit *broker.Unit, e *broker.Effect) error {
+func checkDefer(unit *model.Unit, e *model.Effect) error {
 	if err := checkSingle(unit, e); err != nil {
 		return err
 	}
@@ -239,7 +240,7 @@ func checkDefer(unit *broker.Unit, e *broker.Effect) error {
 }
 
 // checkBurial checks that an EffectDeadLetter names a message of the unit that is not already a dead letter.
-func checkBurial(unit *broker.Unit, e *broker.Effect) error {
+func checkBurial(unit *model.Unit, e *model.Effect) error {
 	if err := checkSingle(unit, e); err != nil {
 		return err
 	}
@@ -250,14 +251,14 @@ func checkBurial(unit *broker.Unit, e *broker.Effect) error {
 }
 
 // checkSingle checks that an effect is about a message of the unit.
-func checkSingle(unit *broker.Unit, e *broker.Effect) error {
+func checkSingle(unit *model.Unit, e *model.Effect) error {
 	if unit == nil || e.Index < 0 || e.Index >= len(unit.Messages) {
 		return broker.ErrUnknownMessage.With("message %d of the unit", e.Index)
 	}
 	return nil
 }
 
-func (en *Encoder) encodeSendTo(e *broker.Effect, id identity, isSentBack bool) []any {
+func (en *Encoder) encodeSendTo(e *model.Effect, id identity, isSentBack bool) []any {
 	m := &e.Message
 	body := en.dir.Now().StoredBody(e.Queue, m.Body)
 	rest := body.Mark(record.WithUID(record.WithJobOptions(en.rest(m, id.messageID, e.Queue), m, ""), id.uid))
@@ -289,7 +290,7 @@ func (en *Encoder) rest(m *broker.Outgoing, derivedID, queue string) string {
 	return rest
 }
 
-func encodeBegin(e *broker.Effect) []any {
+func encodeBegin(e *model.Effect) []any {
 	group := e.Group
 	if group == "" {
 		group = e.Conversation
@@ -302,17 +303,17 @@ func encodeBegin(e *broker.Effect) []any {
 }
 
 // lifetimeOf returns the lifetime of a new dialog in ms, or "" for none.
-func lifetimeOf(begin *broker.Effect) string {
-	if begin.Lifetime == 0 || begin.Lifetime == broker.Forever {
+func lifetimeOf(begin *model.Effect) string {
+	if begin.Lifetime == 0 || begin.Lifetime == model.Forever {
 		return ""
 	}
 	return record.Duration(begin.Lifetime)
 }
 
 // encodeTimer encodes a delay as +ms, which the script adds to Redis's clock, and a cron spec as in scripts/lazy/instant.lua.
-func (en *Encoder) encodeTimer(ctx context.Context, prefix string, e *broker.Effect) ([]any, error) {
+func (en *Encoder) encodeTimer(ctx context.Context, prefix string, e *model.Effect) ([]any, error) {
 	if e.Cron == "" {
-		if e.After < 0 || e.After > broker.MaxLifetime {
+		if e.After < 0 || e.After > model.MaxLifetime {
 			return nil, broker.ErrTimerValue.With("a timer of %v; use 0s to 2147483647s", e.After)
 		}
 		if e.After == 0 {
@@ -351,7 +352,7 @@ func EffectError(code string) error {
 	case broker.ErrNoState.Reason:
 		return broker.ErrNoState
 	case broker.ErrHeaderSize.Reason:
-		return broker.ErrHeaderSize.With("the message would have more than %d bytes of them with those that are to be changed", broker.MaxHeaderSize)
+		return broker.ErrHeaderSize.With("the message would have more than %d bytes of them with those that are to be changed", model.MaxHeaderSize)
 	case broker.ErrDeferDialog.Reason:
 		return broker.ErrDeferDialog
 	case broker.ErrDeferDead.Reason:
@@ -379,8 +380,8 @@ func CheckPlain(m *broker.Outgoing, q *broker.QueueSettings) error {
 	if q.RequiresSession && m.SessionID == "" {
 		return broker.ErrNoSession.With("queue %q has requires_session: give each message a session id", q.Name).WithHint(" (send --session)")
 	}
-	if err := cmp.Or(broker.CheckPlainType(m.Type), checkJobStart(m, q)); err != nil {
+	if err := cmp.Or(model.CheckPlainType(m.Type), checkJobStart(m, q)); err != nil {
 		return err
 	}
-	return broker.CheckOutgoing(m, q.MaxMessageSize)
+	return model.CheckOutgoing(m, q.MaxMessageSize)
 }

@@ -8,15 +8,16 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
-// CheckEffect implements broker.Readers.
-func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
+// CheckEffect implements model.Readers.
+func (en *Encoder) CheckEffect(ctx context.Context, unit *model.Unit, eff *model.Effect) error {
 	if IsDialogCall(eff) {
 		return en.checkDialogCall(ctx, eff)
 	}
 	switch eff.Kind {
-	case broker.EffectSendTo:
+	case model.EffectSendTo:
 		e, err := en.dir.Sendable(ctx, eff.Queue)
 		if err != nil && !(errors.Is(err, broker.ErrSubscriptionSend) && diedIn(unit, e.Settings.Name)) {
 			return err
@@ -25,35 +26,35 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 			return err
 		}
 		return en.dir.ValidatePlain(ctx, &e.Settings, &eff.Message)
-	case broker.EffectSend:
+	case model.EffectSend:
 		return en.checkSend(ctx, unit, eff)
-	case broker.EffectBegin:
+	case model.EffectBegin:
 		return en.checkBegin(ctx, eff)
-	case broker.EffectEnd:
-		return broker.CheckEnding(broker.Ending{Code: eff.Code, Text: eff.Text, Cleanup: eff.Cleanup})
-	case broker.EffectTimer:
+	case model.EffectEnd:
+		return model.CheckEnding(model.Ending{Code: eff.Code, Text: eff.Text, Cleanup: eff.Cleanup})
+	case model.EffectTimer:
 		_, err := en.encodeTimer(ctx, en.conn.Keys().Key(""), eff)
 		return err
-	case broker.EffectMove:
+	case model.EffectMove:
 		return CheckGroup(eff.Group)
-	case broker.EffectCommandEnd:
+	case model.EffectCommandEnd:
 		return en.checkCommandEnd(ctx, eff)
-	case broker.EffectCommandEnable:
+	case model.EffectCommandEnable:
 		_, err := en.dir.QueueEntry(ctx, eff.Queue)
 		return err
-	case broker.EffectDeadLetter:
+	case model.EffectDeadLetter:
 		return checkBurial(unit, eff)
-	case broker.EffectDefer:
+	case model.EffectDefer:
 		return checkDefer(unit, eff)
-	case broker.EffectRetry:
+	case model.EffectRetry:
 		return checkRetry(unit, eff)
-	case broker.EffectJobResult:
+	case model.EffectJobResult:
 		return en.CheckResult(ctx, eff.Queue, unit, eff.Value)
-	case broker.EffectChild:
+	case model.EffectChild:
 		return en.checkChild(ctx, eff)
-	case broker.EffectSignal, broker.EffectCancelJob:
+	case model.EffectSignal, model.EffectCancelJob:
 		return en.checkSignal(ctx, eff)
-	case broker.EffectPutState, broker.EffectDeleteState:
+	case model.EffectPutState, model.EffectDeleteState:
 		if unit != nil && unit.Group == "" {
 			return broker.ErrNoState
 		}
@@ -62,12 +63,12 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *broker.Unit, eff *brok
 }
 
 // diedIn reports whether unit is a dead letter of that queue: a handler that has repaired it may send it back there, also to a subscription.
-func diedIn(unit *broker.Unit, queue string) bool {
+func diedIn(unit *model.Unit, queue string) bool {
 	return unit != nil && unit.Messages[0].Dead != nil && unit.Messages[0].Dead.Source == queue
 }
 
 // checkSend runs the checks that are possible at staging time: the endpoint's state at delivery, the size and the contract.
-func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker.Effect) error {
+func (en *Encoder) checkSend(ctx context.Context, unit *model.Unit, eff *model.Effect) error {
 	queue, err := en.dir.QueueOfHandle(ctx, eff.Conversation)
 	if err != nil {
 		return err
@@ -76,7 +77,7 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if err != nil {
 		return err
 	}
-	if err := broker.CheckOutgoing(&eff.Message, e.Settings.MaxMessageSize); err != nil {
+	if err := model.CheckOutgoing(&eff.Message, e.Settings.MaxMessageSize); err != nil {
 		return err
 	}
 	if eff.Message.Priority != 0 {
@@ -85,7 +86,7 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 	if m := &eff.Message; m.Delay != 0 || !m.At.IsZero() || m.TTL != 0 || m.Debounce != 0 {
 		return broker.ErrInvalid.With("a message of a dialog cannot be delayed or expire: use the dialog's timer or lifetime")
 	}
-	if typ := eff.Message.Type; broker.SystemType(typ) { // whatever the contract lists
+	if typ := eff.Message.Type; model.SystemType(typ) { // whatever the contract lists
 		return broker.ErrTypeNotInContract.With("type %q belongs to the system", typ)
 	}
 	if en.endpoints.IsUnbegun(eff.Conversation) { // EncodeEffects checks its contract
@@ -114,10 +115,10 @@ func (en *Encoder) checkSend(ctx context.Context, unit *broker.Unit, eff *broker
 
 // CheckGroup rejects an invalid name of a conversation group.
 func CheckGroup(group string) error {
-	return broker.CheckID("conversation group", group, broker.MaxIDChars)
+	return model.CheckID("conversation group", group, model.MaxIDChars)
 }
 
-func (en *Encoder) checkCommandEnd(ctx context.Context, eff *broker.Effect) error {
+func (en *Encoder) checkCommandEnd(ctx context.Context, eff *model.Effect) error {
 	if _, err := en.dir.QueueEntry(ctx, eff.Queue); err != nil {
 		return err
 	}
@@ -128,10 +129,10 @@ func (en *Encoder) checkCommandEnd(ctx context.Context, eff *broker.Effect) erro
 	if queue != eff.Queue {
 		return broker.ErrForeignConversation.With("conversation %s belongs to queue %q", eff.Conversation, queue)
 	}
-	return broker.CheckEnding(broker.Ending{Code: eff.Code, Text: eff.Text})
+	return model.CheckEnding(model.Ending{Code: eff.Code, Text: eff.Text})
 }
 
-func (en *Encoder) checkBegin(ctx context.Context, eff *broker.Effect) error {
+func (en *Encoder) checkBegin(ctx context.Context, eff *model.Effect) error {
 	s, ok, err := en.dir.Service(ctx, eff.From)
 	if err != nil {
 		return err
@@ -144,7 +145,7 @@ func (en *Encoder) checkBegin(ctx context.Context, eff *broker.Effect) error {
 			return broker.ErrForeignConversation.With("service %q belongs to queue %q", eff.From, s.Queue)
 		}
 	}
-	if err := broker.CheckServiceName(eff.To); err != nil {
+	if err := model.CheckServiceName(eff.To); err != nil {
 		return err
 	}
 	if eff.Group != "" {
@@ -161,10 +162,10 @@ func (en *Encoder) checkBegin(ctx context.Context, eff *broker.Effect) error {
 			return en.dir.NotFound(broker.ErrUnknownContract, broker.KindContract, eff.Contract)
 		}
 	}
-	return broker.CheckLifetime(eff.Lifetime)
+	return model.CheckLifetime(eff.Lifetime)
 }
 
-func holds(u *broker.Unit, conversation string) bool {
+func holds(u *model.Unit, conversation string) bool {
 	for i := range u.Messages {
 		if u.Messages[i].Conversation == conversation {
 			return true

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // identity is the uid of a message that an effect sends, and its id in case the sender gave none. An empty id is generated later.
@@ -20,15 +21,15 @@ type identity struct{ uid, messageID string }
 // The repeat may send other messages, or in another order. So a uid hashes the message's content, and only equal messages are numbered.
 type identities struct {
 	queue   string
-	unit    *broker.Unit
-	effects []broker.Effect
+	unit    *model.Unit
+	effects []model.Effect
 
 	cause string // computed for the first message
 	equal map[[sha256.Size]byte]uint64
 }
 
 // next returns the identity of the next message of the commit.
-func (ids *identities) next(e *broker.Effect) identity {
+func (ids *identities) next(e *model.Effect) identity {
 	if e.UID != "" {
 		return identity{uid: e.UID}
 	}
@@ -48,7 +49,7 @@ func (ids *identities) next(e *broker.Effect) identity {
 	return identity{base64.RawURLEncoding.EncodeToString(sum[:12]), base32.StdEncoding.EncodeToString(sum[12:22])[:14]}
 }
 
-func hashMessage(cause string, e *broker.Effect) (sum [sha256.Size]byte) {
+func hashMessage(cause string, e *model.Effect) (sum [sha256.Size]byte) {
 	head := append(make([]byte, 0, 256), byte(e.Kind))
 	for _, part := range [...]string{cause, e.Queue, e.Conversation, e.Text} {
 		head = append(binary.AppendUvarint(head, uint64(len(part))), part...)
@@ -61,16 +62,16 @@ func hashMessage(cause string, e *broker.Effect) (sum [sha256.Size]byte) {
 }
 
 // causeOf returns a string that identifies a commit and is the same for its retries, or "" if there is none.
-func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
+func causeOf(queue string, unit *model.Unit, effects []model.Effect) string {
 	// A workflow's messages get new uids after a loss, and a worker commits many steps with one.
-	if i := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal }); i >= 0 {
+	if i := slices.IndexFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectJournal }); i >= 0 {
 		return effects[i].Key
 	}
 	if unit == nil || len(unit.Messages) == 0 {
 		return ""
 	}
 	// A message is consumed once, but it can be dead-lettered or deferred with sends before that. A resubmit gives it a new number.
-	mayReturn := slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.SettlesMessage() })
+	mayReturn := slices.ContainsFunc(effects, func(e model.Effect) bool { return e.SettlesMessage() })
 	parts := append(make([]string, 0, 4), queue)
 	for i := range unit.Messages { // all of them, since nothing says which one led to a send
 		m := &unit.Messages[i]
@@ -86,7 +87,7 @@ func causeOf(queue string, unit *broker.Unit, effects []broker.Effect) string {
 }
 
 // WithNewUIDs returns a copy of effects with fresh uids, so that no message counts as a retry of another.
-func WithNewUIDs(effects []broker.Effect) []broker.Effect {
+func WithNewUIDs(effects []model.Effect) []model.Effect {
 	effects = slices.Clone(effects)
 	for i := range effects {
 		if effects[i].UID == "" {
@@ -97,9 +98,9 @@ func WithNewUIDs(effects []broker.Effect) []broker.Effect {
 }
 
 // identifying returns the parts of an EffectSendTo that identify its message. On a queue with duplicate detection, the message id alone does.
-func (en *Encoder) identifying(e *broker.Effect) *broker.Effect {
+func (en *Encoder) identifying(e *model.Effect) *model.Effect {
 	if to, _ := en.dir.Now().Queue(e.Queue); !to.Settings.DetectDuplicates || e.Message.MessageID == "" {
 		return e
 	}
-	return &broker.Effect{Kind: e.Kind, Queue: e.Queue, UID: e.UID, Message: broker.Outgoing{MessageID: e.Message.MessageID}}
+	return &model.Effect{Kind: e.Kind, Queue: e.Queue, UID: e.UID, Message: broker.Outgoing{MessageID: e.Message.MessageID}}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 var errDeferJob = broker.ErrNotForJobs.With("a job cannot be deferred, because nothing would deliver it again; retry it after a delay instead")
@@ -23,7 +24,7 @@ func checkJobStart(m *broker.Outgoing, q *broker.QueueSettings) error {
 		return nil
 	case !jobs:
 		return broker.ErrNotJobQueue.With("only a job can be debounced, and %q has no jobs; give it the setting jobs: {}", q.Name)
-	case m.Debounce < 0 || m.Debounce > broker.MaxLifetime:
+	case m.Debounce < 0 || m.Debounce > model.MaxLifetime:
 		return broker.ErrInvalid.With("a debounce period of %v; use a positive duration such as 30s", m.Debounce)
 	case m.MessageID == "":
 		return broker.ErrInvalid.With("a debounced job needs an id, which tells the starts that replace each other")
@@ -36,7 +37,7 @@ func checkJobStart(m *broker.Outgoing, q *broker.QueueSettings) error {
 }
 
 // CheckResult rejects the result of a job that queue cannot store. unit is nil if only a lock token is known.
-func (en *Encoder) CheckResult(ctx context.Context, queue string, unit *broker.Unit, result []byte) error {
+func (en *Encoder) CheckResult(ctx context.Context, queue string, unit *model.Unit, result []byte) error {
 	if broker.ParsePath(queue).Sub != broker.SubNone {
 		return broker.ErrNotJobQueue.With("a dead letter has no result; retry its job instead")
 	}
@@ -53,7 +54,7 @@ func (en *Encoder) CheckResult(ctx context.Context, queue string, unit *broker.U
 	return nil
 }
 
-func encodeResult(unit *broker.Unit, e *broker.Effect) []any {
+func encodeResult(unit *model.Unit, e *model.Effect) []any {
 	uid := ""
 	if unit != nil && len(unit.Messages) > 0 {
 		uid = unit.Messages[0].JobUID

@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // receiptFormat is the first byte of stored effects. The number of effects follows, then the arguments of lazy/effects.lua without unit
@@ -20,8 +21,8 @@ const receiptFormat = 1
 // storedArity is the number of arguments of each kind of effect that a receipt can hold.
 var storedArity = map[string]int{"S": 5, "Q": 6, "q": 3, "B": 7, "E": 5, "T": 4, "X": 1, "M": 2, "P": 3, "Z": 2, "C": 6, "J": 2, "W": 5}
 
-// EncodeReceipt implements broker.Receipts.EncodeEffects.
-func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *broker.Unit, effects []broker.Effect) ([]byte, error) {
+// EncodeReceipt implements model.Receipts.EncodeEffects.
+func (en *Encoder) EncodeReceipt(ctx context.Context, queue string, unit *model.Unit, effects []model.Effect) ([]byte, error) {
 	list := List{isReceipt: true}
 	list.describeJob(unit, effects)
 	en.listHandled(&list, queue, unit, effects)
@@ -78,12 +79,12 @@ func (en *Encoder) dateSignal(ctx context.Context, queue string, effect []any) e
 }
 
 // checkStateSize enforces max_state_size before the database commits, as the effect L of lazy/effects.lua does in Redis.
-func (en *Encoder) checkStateSize(queue string, unit *broker.Unit, effects []broker.Effect) error {
+func (en *Encoder) checkStateSize(queue string, unit *model.Unit, effects []model.Effect) error {
 	q, _ := en.dir.Now().Queue(queue)
 	if q.Settings.MaxStateSize == 0 || unit == nil {
 		return nil
 	}
-	if stateSize(broker.StateAfter(unit.State, effects)) > max(stateSize(unit.State), q.Settings.MaxStateSize) {
+	if stateSize(model.StateAfter(unit.State, effects)) > max(stateSize(unit.State), q.Settings.MaxStateSize) {
 		return broker.ErrStateSize
 	}
 	return nil
@@ -97,7 +98,7 @@ func stateSize(state map[string][]byte) (size int) {
 }
 
 // AddReceipt adds the effects of r as those of unit number u.
-func (c *List) AddReceipt(u int, r *broker.DatabaseReceipt) error {
+func (c *List) AddReceipt(u int, r *model.DatabaseReceipt) error {
 	effects, ok := decodeEffects(r.Effects)
 	if !ok {
 		return broker.ErrCorrupt.With("receipt %d of the database is damaged, or a newer version of Parley wrote it", r.Number)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // formatOne is a send and a change of state, as databases have them stored.
@@ -13,7 +13,7 @@ const formatOne = "\x01\x02" + "\x01q\x03out\x04m1||\x02hi" + "\x01P\x03s:a\x01k
 
 func TestStoredReceiptsStayReadable(t *testing.T) {
 	var list List
-	r := broker.DatabaseReceipt{Source: "db", Number: 7, After: []int64{3, 5}, Group: "s:a", Deadline: time.UnixMilli(9), Effects: []byte(formatOne)}
+	r := model.DatabaseReceipt{Source: "db", Number: 7, After: []int64{3, 5}, Group: "s:a", Deadline: time.UnixMilli(9), Effects: []byte(formatOne)}
 	if err := list.AddReceipt(2, &r); err != nil {
 		t.Fatal(err)
 	}

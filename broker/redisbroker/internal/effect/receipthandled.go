@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // A receipt lists its unit's messages as the key of a delete-state effect (Z) on handledGroup. No group has that name, so the
@@ -13,7 +14,7 @@ import (
 const handledGroup = "handled"
 
 // listHandled adds the unit's messages that cannot wait for a redelivery, a line each, for lazy/handled.lua.
-func (en *Encoder) listHandled(c *List, queue string, unit *broker.Unit, effects []broker.Effect) {
+func (en *Encoder) listHandled(c *List, queue string, unit *model.Unit, effects []model.Effect) {
 	q, _ := en.dir.Now().Queue(queue)
 	if unit == nil {
 		return
@@ -49,12 +50,12 @@ func isSettledBySweep(q *broker.QueueSettings, m *broker.Message, hasEffects boo
 
 // fateFields returns the reason, description and host with which effects dead-letter the message at index, or that they defer it,
 // or "". The last such effect counts.
-func (en *Encoder) fateFields(effects []broker.Effect, index int) (fields string) {
+func (en *Encoder) fateFields(effects []model.Effect, index int) (fields string) {
 	for i := range effects {
-		if e := &effects[i]; e.Kind == broker.EffectDeadLetter && e.Index == index {
+		if e := &effects[i]; e.Kind == model.EffectDeadLetter && e.Index == index {
 			host := record.ClientOf(record.ReaderName(en.conn.Incarnation(), 0))
 			fields = "|" + record.EscapeReason(e.Reason) + "|" + record.EscapeReason(e.Text) + "|" + record.AttemptBy(host, nil)
-		} else if e.Kind == broker.EffectDefer && e.Index == index {
+		} else if e.Kind == model.EffectDefer && e.Index == index {
 			fields = "|deferred"
 		}
 	}
@@ -66,7 +67,7 @@ func listsHandled(stored []any) bool {
 }
 
 // AddHandled adds the messages that r has handled, for a sweep. It must follow AddReceipt.
-func (c *List) AddHandled(u int, r *broker.DatabaseReceipt) {
+func (c *List) AddHandled(u int, r *model.DatabaseReceipt) {
 	effects, _ := decodeEffects(r.Effects)
 	for _, stored := range effects {
 		if listsHandled(stored) {

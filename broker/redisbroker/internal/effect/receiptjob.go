@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // A receipt describes its job in a job-result effect (J) whose uid begins with descriptionMark. No job has such a uid.
@@ -15,13 +16,13 @@ import (
 const descriptionMark = "*"
 
 // describeJob adds the description of the unit's job, unless the commit leaves a plain job's dead letter: only a delivery can restore that.
-func (c *List) describeJob(unit *broker.Unit, effects []broker.Effect) {
+func (c *List) describeJob(unit *model.Unit, effects []model.Effect) {
 	if unit == nil || len(unit.Messages) == 0 || !unit.Messages[0].IsJob() {
 		return
 	}
 	m := &unit.Messages[0]
-	isWorkflow := slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal })
-	if !isWorkflow && slices.ContainsFunc(effects, func(e broker.Effect) bool { return e.SettlesMessage() }) {
+	isWorkflow := slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectJournal })
+	if !isWorkflow && slices.ContainsFunc(effects, func(e model.Effect) bool { return e.SettlesMessage() }) {
 		return
 	}
 	var rest string
@@ -38,7 +39,7 @@ func describesJob(stored []any) bool {
 }
 
 // JobOfReceipt returns the arguments of job_for_receipt in job/jobrestore.lua, or none if r is not a job's. Release 0.4 wrote no job description.
-func JobOfReceipt(r *broker.DatabaseReceipt) []any {
+func JobOfReceipt(r *model.DatabaseReceipt) []any {
 	effects, _ := decodeEffects(r.Effects)
 	var kind, uid, origin, rest string
 	for _, stored := range effects {

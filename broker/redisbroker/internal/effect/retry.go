@@ -4,19 +4,19 @@ import (
 	"math/rand/v2"
 	"strconv"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // checkRetry checks that an EffectRetry names a message of the unit that can fail alone.
-func checkRetry(unit *broker.Unit, e *broker.Effect) error {
+func checkRetry(unit *model.Unit, e *model.Effect) error {
 	if err := checkSingle(unit, e); err != nil {
 		return err
 	}
-	return broker.CheckRetry(&unit.Messages[e.Index])
+	return model.CheckRetry(&unit.Messages[e.Index])
 }
 
-func encodeRetry(unit *broker.Unit, e *broker.Effect) ([]any, error) {
+func encodeRetry(unit *model.Unit, e *model.Effect) ([]any, error) {
 	if err := checkRetry(unit, e); err != nil {
 		return nil, err
 	}
@@ -25,14 +25,14 @@ func encodeRetry(unit *broker.Unit, e *broker.Effect) ([]any, error) {
 		pause = e.After.Milliseconds()
 	}
 	jitter := strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
-	return []any{"Y", unit.Messages[e.Index].Ref, record.EscapeReason(broker.ReasonRetried + ": " + e.RetryText()), pause, jitter}, nil
+	return []any{"Y", unit.Messages[e.Index].Ref, record.EscapeReason(model.ReasonRetried + ": " + e.RetryText()), pause, jitter}, nil
 }
 
 // isRetried reports whether the last of the effects that settle the message at index retries it.
-func isRetried(effects []broker.Effect, index int) (retried bool) {
+func isRetried(effects []model.Effect, index int) (retried bool) {
 	for i := range effects {
 		if e := &effects[i]; e.SettlesMessage() && e.Index == index {
-			retried = e.Kind == broker.EffectRetry
+			retried = e.Kind == model.EffectRetry
 		}
 	}
 	return retried

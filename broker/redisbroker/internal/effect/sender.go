@@ -7,27 +7,27 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // fromPlugin returns the effects of a template's plugin as they are stored. Each message names the plugin. In another queue its ids begin with
 // that name, so that they cannot suppress, block, signal or cancel what another plugin has sent there. A child's id is unique without that.
-func fromPlugin(plugin string, effects []broker.Effect) []broker.Effect {
+func fromPlugin(plugin string, effects []model.Effect) []model.Effect {
 	effects = slices.Clone(effects)
 	for i := range effects {
 		e, m := &effects[i], &effects[i].Message
 		switch e.Kind {
-		case broker.EffectSendTo, broker.EffectSignal, broker.EffectCancelJob:
+		case model.EffectSendTo, model.EffectSignal, model.EffectCancelJob:
 			if e.Queue != plugin {
 				m.MessageID, m.SessionID = ownID(plugin, m.MessageID), ownID(plugin, m.SessionID)
 			}
-		case broker.EffectSend, broker.EffectChild:
+		case model.EffectSend, model.EffectChild:
 		default:
 			continue
 		}
 		properties := make(map[string]string, len(m.Properties)+1)
 		maps.Copy(properties, m.Properties)
-		m.Properties, properties[broker.PropertyPlugin] = properties, plugin
+		m.Properties, properties[model.PropertyPlugin] = properties, plugin
 	}
 	return effects
 }
@@ -37,7 +37,7 @@ func ownID(plugin, id string) string {
 	if id == "" {
 		return ""
 	}
-	if own := plugin + ":" + id; utf8.RuneCountInString(own) <= broker.MaxIDChars {
+	if own := plugin + ":" + id; utf8.RuneCountInString(own) <= model.MaxIDChars {
 		return own
 	}
 	sum := sha256.Sum256([]byte(id))

@@ -5,11 +5,12 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // isSentBack reports whether a send has the id of a message that its own commit removes, and goes to where that came from. Duplicate detection
 // remembers the id there, and would drop the only copy that is left. Elsewhere the id is checked as usual, since a pipeline may rely on that.
-func (en *Encoder) isSentBack(e *broker.Effect, ids *identities) bool {
+func (en *Encoder) isSentBack(e *model.Effect, ids *identities) bool {
 	if e.Message.MessageID == "" || ids.unit == nil {
 		return false
 	}
@@ -18,12 +19,12 @@ func (en *Encoder) isSentBack(e *broker.Effect, ids *identities) bool {
 		if m.MessageID != e.Message.MessageID {
 			continue
 		}
-		stays := func(other broker.Effect) bool { return other.SettlesMessage() && other.Index == i }
+		stays := func(other model.Effect) bool { return other.SettlesMessage() && other.Index == i }
 		if to, _ := en.dir.Now().Queue(e.Queue); !record.MarksUnnamed(&to.Settings) || slices.ContainsFunc(ids.effects, stays) {
 			continue
 		}
-		diedIn := m.Properties[broker.PropertyDeadLetterSource] // of a forwarded dead letter
-		return en.leadsTo(e.Queue, broker.ParsePath(ids.queue).Entity, broker.MaxHops) || diedIn != "" && en.leadsTo(e.Queue, diedIn, broker.MaxHops)
+		diedIn := m.Properties[model.PropertyDeadLetterSource] // of a forwarded dead letter
+		return en.leadsTo(e.Queue, broker.ParsePath(ids.queue).Entity, model.MaxHops) || diedIn != "" && en.leadsTo(e.Queue, diedIn, model.MaxHops)
 	}
 	return false
 }

@@ -75,7 +75,7 @@ func parsePlace(id string) (place, error) {
 	return p, nil
 }
 
-// Events implements broker.EventReader.
+// Events implements model.EventReader.
 func (es *Events) Events(ctx context.Context, q broker.EventQuery, yield func(broker.Event) bool) error {
 	var after place
 	if q.After != "" {

@@ -3,12 +3,12 @@ package hosts
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
-// ReportCircuit implements broker.CircuitReporter.
-func (hs *Hosts) ReportCircuit(ctx context.Context, c broker.CircuitChange) error {
+// ReportCircuit implements model.CircuitReporter.
+func (hs *Hosts) ReportCircuit(ctx context.Context, c model.CircuitChange) error {
 	event := []any{"type", "circuit_closed", "queue", record.Escape(c.Queue)}
 	if c.Open {
 		event = []any{"type", "circuit_opened", "queue", record.Escape(c.Queue), "reason", record.EscapeReason(c.Reason)}

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // databaseReportLife is how long a report is shown after the last host stopped making them.
 const databaseReportLife = 5 * time.Minute
 
 // ReportDatabase stores the latest report about a database.
-func (hs *Hosts) ReportDatabase(ctx context.Context, r broker.DatabaseReport) (err error) {
+func (hs *Hosts) ReportDatabase(ctx context.Context, r model.DatabaseReport) (err error) {
 	key := hs.conn.Keys().Key("databases")
 	if r.Time, err = hs.conn.Time(ctx, key); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (hs *Hosts) ReportLostReceipts(ctx context.Context, database, queue string,
 }
 
 // Databases returns the recent reports, sorted by name.
-func (hs *Hosts) Databases(ctx context.Context) ([]broker.DatabaseReport, error) {
+func (hs *Hosts) Databases(ctx context.Context) ([]model.DatabaseReport, error) {
 	key := hs.conn.Keys().Key("databases")
 	stored, err := hs.conn.Redis().HGetAll(ctx, key).Result()
 	if err != nil || len(stored) == 0 {
@@ -55,14 +55,14 @@ func (hs *Hosts) Databases(ctx context.Context) ([]broker.DatabaseReport, error)
 	if err != nil {
 		return nil, err
 	}
-	var reports []broker.DatabaseReport
+	var reports []model.DatabaseReport
 	for _, text := range stored {
-		var r broker.DatabaseReport
+		var r model.DatabaseReport
 		if json.Unmarshal([]byte(text), &r) == nil && now.Sub(r.Time) < databaseReportLife {
 			r.Age = now.Sub(r.Time)
 			reports = append(reports, r)
 		}
 	}
-	slices.SortFunc(reports, func(a, b broker.DatabaseReport) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(reports, func(a, b model.DatabaseReport) int { return strings.Compare(a.Name, b.Name) })
 	return reports, nil
 }

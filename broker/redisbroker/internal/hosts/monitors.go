@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // These reads leave out the monitors that their callers do not need, since a host can have thousands.
@@ -19,7 +19,7 @@ func (hs *Hosts) indexKey(name string) string {
 }
 
 // indexEntry returns "" for a plugin that is named like its queue.
-func indexEntry(m *broker.MonitorReport) string {
+func indexEntry(m *model.MonitorReport) string {
 	if m.Plugin == m.Queue {
 		return ""
 	}
@@ -53,7 +53,7 @@ func (hs *Hosts) LiveNames(ctx context.Context, match func(hasPulse bool, monito
 }
 
 // OfQueues is ListHosts with only the monitors of some queues, and only the hosts that have one.
-func (hs *Hosts) OfQueues(ctx context.Context, queues []string) ([]broker.HostReport, error) {
+func (hs *Hosts) OfQueues(ctx context.Context, queues []string) ([]model.HostReport, error) {
 	names, err := hs.names(ctx)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (hs *Hosts) OfQueues(ctx context.Context, queues []string) ([]broker.HostRe
 }
 
 // HostsOfPlugin is ListHosts with the monitors of one plugin. It may include others.
-func (hs *Hosts) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.HostReport, error) {
+func (hs *Hosts) HostsOfPlugin(ctx context.Context, plugin string) ([]model.HostReport, error) {
 	prefix := record.Escape(plugin) + " "
 	names, err := hs.names(ctx)
 	if err != nil {
@@ -84,12 +84,12 @@ func (hs *Hosts) HostsOfPlugin(ctx context.Context, plugin string) ([]broker.Hos
 	})
 }
 
-func (hs *Hosts) readMonitors(ctx context.Context, names []string, queuesOf func(host string) []string) ([]broker.HostReport, error) {
+func (hs *Hosts) readMonitors(ctx context.Context, names []string, queuesOf func(host string) []string) ([]model.HostReport, error) {
 	hashes, err := hs.readHashes(ctx, names, queuesOf)
 	if err != nil {
 		return nil, err
 	}
-	return decodeHosts(names, hashes, nil, map[string]*broker.MonitorReport{})
+	return decodeHosts(names, hashes, nil, map[string]*model.MonitorReport{})
 }
 
 // readHashes returns the monitors of some queues of each host, or all of them if queuesOf returns nil. An expired host has none.

@@ -11,7 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// List implements broker.DeadLetters: by number through the index, so that every page costs the same.
+// List implements model.DeadLetters: by number through the index, so that every page costs the same.
 func (ms *Messages) List(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	bodies := compressedBodies{}
 	msgs, err := ms.listStored(ctx, path, from, limit, bodies)

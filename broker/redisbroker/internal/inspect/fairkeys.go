@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // fairPage is about how many readers, and at most how many keys of messages, one command reads.
@@ -18,7 +19,7 @@ func (qs *Queues) fillLargestKeys(ctx context.Context, prefix string, i *broker.
 	if i.FairKeys, err = qs.conn.Redis().ZCard(ctx, prefix+"fair:sizes").Result(); err != nil || i.FairKeys == 0 {
 		return err
 	}
-	largest, err := qs.conn.Redis().ZRevRangeWithScores(ctx, prefix+"fair:sizes", 0, broker.MaxLargestKeys-1).Result()
+	largest, err := qs.conn.Redis().ZRevRangeWithScores(ctx, prefix+"fair:sizes", 0, model.MaxLargestKeys-1).Result()
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func NewConversations(conn *conn.Client, dir *catalog.Directory, endpoints *cata
 	return &Conversations{conn: conn, dir: dir, endpoints: endpoints, promoter: promoter, dialogs: dialogs, messages: messages}
 }
 
-// InspectDialog implements broker.DialogInspector.
+// InspectDialog implements model.DialogInspector.
 func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit int) ([]broker.DialogSide, error) {
 	if record.IsHandle(handle) && handle == record.ConversationID(handle) {
 		var err error

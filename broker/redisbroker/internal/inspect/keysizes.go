@@ -5,9 +5,9 @@ import (
 	"context"
 	"strings"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // How many keys of a family are measured. A thorough sample also finds a few large keys among many small ones.
@@ -56,7 +56,7 @@ func isJobIndex(name string) bool {
 }
 
 // columnOf returns the figure that a family counts in. State is the default, so that no new key goes uncounted.
-func columnOf(m *broker.QueueMemory, family string) *int64 {
+func columnOf(m *model.QueueMemory, family string) *int64 {
 	switch family {
 	case "tx", "b", "bw", "bp", "ready", "retry", "lock", "att", "ex", "df", "fair", layout.KeyEarly:
 		return &m.Backlog

@@ -10,13 +10,14 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // otherReasons is the name under which the remaining dead-letter reasons are summed.
 const otherReasons = "other"
 
 // Measure reads every queue without promoting due work, which would hide that it is late. A queue that cannot be read is omitted and reported in the error.
-func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
+func (qs *Queues) Measure(ctx context.Context) ([]model.QueueMeasures, error) {
 	if err := qs.dir.Load(ctx); err != nil {
 		return nil, err
 	}
@@ -26,10 +27,10 @@ func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
 	changed := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return unchanged[name] != nil })
 	var more map[string]conn.AnswerOf
 	var both sync.WaitGroup
-	both.Go(func() { more = qs.askEach(ctx, changed, "measure", qs.conn.Now(), broker.LateAfter.Milliseconds()) })
+	both.Go(func() { more = qs.askEach(ctx, changed, "measure", qs.conn.Now(), model.LateAfter.Milliseconds()) })
 	seen := qs.askEach(ctx, changed, "overview", qs.conn.Now())
 	both.Wait()
-	all := make([]broker.QueueMeasures, 0, len(names))
+	all := make([]model.QueueMeasures, 0, len(names))
 	var first error
 	for _, name := range names {
 		if q := unchanged[name]; q != nil {
@@ -57,11 +58,11 @@ func (qs *Queues) Measure(ctx context.Context) ([]broker.QueueMeasures, error) {
 }
 
 // parseMeasure adds a reply of measure to what else is known of the queue; ok is false when there was no such queue.
-func parseMeasure(f []string, q broker.QueueInfo) (m broker.QueueMeasures, ok bool) {
+func parseMeasure(f []string, q broker.QueueInfo) (m model.QueueMeasures, ok bool) {
 	if len(f) < 8 {
 		return m, false
 	}
-	m = broker.QueueMeasures{QueueInfo: q, Arrived: record.Int(f[0]), Armed: record.Int(f[1]), Late: record.Int(f[2]), OldestDead: record.Time(f[3])}
+	m = model.QueueMeasures{QueueInfo: q, Arrived: record.Int(f[0]), Armed: record.Int(f[1]), Late: record.Int(f[2]), OldestDead: record.Time(f[3])}
 	m.Unrouted, f = record.Int(f[len(f)-1]), f[:len(f)-1]
 	if skipped, missed, hasSchedules := strings.Cut(f[len(f)-1], ","); hasSchedules {
 		m.UnsentRuns = map[string]int64{"skipped": record.Int(skipped), "missed": record.Int(missed)}
@@ -93,7 +94,7 @@ func jobCounts(n []string, c *broker.Counts) map[broker.JobStatus]int64 {
 
 // restOfReasons keeps the first reasons and sums the rest as otherReasons. now is the current total of dead letters.
 func restOfReasons(all []broker.ReasonCount, now int64) []broker.ReasonCount {
-	kept := min(len(all), broker.MaxMeasuredReasons)
+	kept := min(len(all), model.MaxMeasuredReasons)
 	rest := broker.ReasonCount{Reason: otherReasons, Now: now}
 	for i, c := range all {
 		if i < kept {

@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // evictionCauses are those of job/jobevict.lua, in the order of the script measure.
@@ -70,7 +71,7 @@ const (
 
 // Usage is the memory of a queue, with what package memoryshare needs besides.
 type Usage struct {
-	broker.QueueMemory
+	model.QueueMemory
 	FinishedJobs int64            // the part of History that is evicted when Redis needs it
 	BySender     map[string]int64 // what templates' plugins have caused, if that is a notable part; it may have other names too
 	Mark         Mark
@@ -140,7 +141,7 @@ func (qs *Queues) Usage(ctx context.Context, sample int) (all []Usage, failed er
 			continue
 		}
 		usage := Usage{FinishedJobs: p.mean(2), BySender: p.bySender(), Mark: map[string]Mark{"closed": Closed, "stopped": Stopped, "tried": OnTrial}[p[0][6]]}
-		usage.QueueMemory = broker.QueueMemory{
+		usage.QueueMemory = model.QueueMemory{
 			Queue: name, Server: qs.conn.HomeOf(ctx, qs.conn.Keys().Prefix(name)), Backlog: p.mean(0), Workflows: p.mean(1),
 			History: usage.FinishedJobs + record.Int(p[0][3]), DeadLetters: p.mean(4), Logs: record.Int(p[0][5]),
 		}

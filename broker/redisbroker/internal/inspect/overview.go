@@ -19,7 +19,7 @@ import (
 // QueuesTogether is how many queues are read in one round trip.
 const QueuesTogether = 500
 
-// EachQueue implements broker.QueueLister.
+// EachQueue implements model.QueueLister.
 func (qs *Queues) EachQueue(ctx context.Context, yield func(name string, q broker.QueueInfo, err error) bool) error {
 	names, err := qs.dir.QueueNames(ctx)
 	if err != nil {

@@ -31,7 +31,7 @@ func NewMessages(conn *conn.Client, dir *catalog.Directory, endpoints *catalog.E
 	return &Messages{conn: conn, dir: dir, endpoints: endpoints, promoter: promoter}
 }
 
-// Peek implements broker.Peeker. Due messages are promoted first; then each lane is read by number, so a page costs the
+// Peek implements model.Peeker. Due messages are promoted first; then each lane is read by number, so a page costs the
 // same wherever it starts.
 func (ms *Messages) Peek(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	bodies := compressedBodies{}

@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Queues shows the counts, the state and the holders of queues.
@@ -27,7 +28,7 @@ func NewQueues(conn *conn.Client, dir *catalog.Directory, promoter *promote.Prom
 	return &Queues{conn: conn, dir: dir, promoter: promoter, messages: messages}
 }
 
-// Queue implements broker.QueueAdmin.
+// Queue implements model.QueueAdmin.
 func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, error) {
 	if sub := broker.ParsePath(name); sub.Sub != broker.SubNone {
 		name = sub.Entity
@@ -121,7 +122,7 @@ func (qs *Queues) reasons(ctx context.Context, prefix string) ([]broker.ReasonCo
 		countReasons(counts, v, of.add)
 	}
 	all := sortedReasons(counts)
-	return all[:min(len(all), broker.MaxReasonCounts)], nil
+	return all[:min(len(all), model.MaxReasonCounts)], nil
 }
 
 // countReasons adds to counts the reasons of a hash, given as alternating reason and count.

@@ -11,10 +11,11 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
-// Retained implements broker.Retainer.
-func (c *Conversations) Retained(ctx context.Context, handle string) ([]broker.RetainedMessage, error) {
+// Retained implements model.Retainer.
+func (c *Conversations) Retained(ctx context.Context, handle string) ([]model.RetainedMessage, error) {
 	q, err := c.dir.QueueOfHandle(ctx, handle)
 	if err != nil {
 		return nil, err
@@ -38,19 +39,19 @@ func (c *Conversations) Retained(ctx context.Context, handle string) ([]broker.R
 	if err != nil {
 		return nil, err
 	}
-	var out []broker.RetainedMessage
+	var out []model.RetainedMessage
 	for _, x := range rows {
 		f := func(k string) string { s, _ := x.Values[k].(string); return s }
 		m, _ := c.dir.Decode(f("seq")+"-0", f("header"), []byte(f("body")))
 		m.Status = broker.StatusRetained
-		out = append(out, broker.RetainedMessage{Message: m, RetainedStatus: int(record.Int(f("status")))})
+		out = append(out, model.RetainedMessage{Message: m, RetainedStatus: int(record.Int(f("status")))})
 	}
 	waiting, err := c.waitingOf(ctx, p, handle, e.Waiting)
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range waiting {
-		out = append(out, broker.RetainedMessage{Message: m, RetainedStatus: 1})
+		out = append(out, model.RetainedMessage{Message: m, RetainedStatus: 1})
 	}
 	sort.SliceStable(out, func(i, j int) bool { return out[i].EnqueuedAt.Before(out[j].EnqueuedAt) })
 	c.fillRetained(ctx, p, handle, out)
@@ -93,7 +94,7 @@ func (c *Conversations) waitingOf(ctx context.Context, prefix, handle string, li
 	return out, nil
 }
 
-func (c *Conversations) fillRetained(ctx context.Context, prefix, handle string, rows []broker.RetainedMessage) {
+func (c *Conversations) fillRetained(ctx context.Context, prefix, handle string, rows []model.RetainedMessage) {
 	info, err := c.endpoints.EndpointInfo(ctx, prefix, []string{handle}, server.CallTimeout)
 	e := info[handle]
 	if err != nil || e == nil {

@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Limits on one step of a walk, so that it blocks Redis for only a few milliseconds and the client holds only one page.
@@ -16,9 +17,9 @@ const (
 	passedBytes    = 4 << 20 // bodies that the heads script scans per call, and bodies fetched per read
 )
 
-// WalkDead implements broker.ManyDeadLetters. It reads headers a page at a time through the sequence number index, and then the bodies of the
+// WalkDead implements model.ManyDeadLetters. It reads headers a page at a time through the sequence number index, and then the bodies of the
 // selected ones.
-func (ms *Messages) WalkDead(ctx context.Context, path string, w broker.DeadLetterWalk, each func(*broker.Message) bool) error {
+func (ms *Messages) WalkDead(ctx context.Context, path string, w model.DeadLetterWalk, each func(*broker.Message) bool) error {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
 	if _, err := ms.dir.QueueEntry(ctx, queue); err != nil {
 		return err

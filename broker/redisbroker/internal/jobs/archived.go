@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 )
 
@@ -101,8 +102,8 @@ func (a *Archived) Row() jobhistory.Row {
 	return row
 }
 
-// ReadJournal is as in broker.Workflows.
-func (a *Archived) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (part broker.JournalPart, err error) {
+// ReadJournal is as in model.Workflows.
+func (a *Archived) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (part model.JournalPart, err error) {
 	if json.Unmarshal([]byte(a.fields[archivedHead]), &part.JournalHead) != nil {
 		return part, broker.ErrUnknownJob.With("the history has no journal of job %q, because jobs.keep_input was off", a.Job.ID)
 	}
@@ -125,30 +126,30 @@ func (a *Archived) ReplaceJournal(timeline []byte) {
 func (a *Archived) Timeline() []byte { return a.fields.bytes(archivedTimeline) }
 
 // Output returns all events after a position, or all for "".
-func (a *Archived) Output(after string) broker.JobOutputPage {
+func (a *Archived) Output(after string) model.JobOutputPage {
 	start := position{uid: a.Job.UID}.String()
-	page := broker.JobOutputPage{Position: start}
+	page := model.JobOutputPage{Position: start}
 	isFound := after == "" || after == start
 	for e := range slices.Chunk(unpack(a.fields[archivedEvents]), 4) {
 		if len(e) < 4 {
 			break
 		}
-		page.Events = append(page.Events, broker.JobOutput{Type: broker.OutputType(e[0]), Position: e[1], Attempt: int(record.Int(e[2])), Data: e[3]})
+		page.Events = append(page.Events, model.JobOutput{Type: broker.OutputType(e[0]), Position: e[1], Attempt: int(record.Int(e[2])), Data: e[3]})
 		if page.Position = e[1]; e[1] == after {
 			page.Events, isFound = nil, true
 		}
 	}
 	if !isFound {
-		page.Events = slices.Insert(page.Events, 0, broker.JobOutput{Type: broker.OutputReset, Position: start})
+		page.Events = slices.Insert(page.Events, 0, model.JobOutput{Type: broker.OutputReset, Position: start})
 	}
-	page.Events = append(page.Events, broker.JobOutput{Type: broker.OutputEnd, Position: page.Position, Data: string(a.Job.Status)})
+	page.Events = append(page.Events, model.JobOutput{Type: broker.OutputEnd, Position: page.Position, Data: string(a.Job.Status)})
 	return page
 }
 
 // FindArchived returns a job of the history, or ErrUnknownJob. Without a uid it takes that of the output position after, if there is one.
 func (js *Jobs) FindArchived(ctx context.Context, store jobhistory.Store, queue, id, uid, after string) (*Archived, error) {
 	e, err := js.dir.QueueEntry(ctx, queue)
-	at, badPosition := startOf(broker.JobOutputRead{UID: uid, After: after})
+	at, badPosition := startOf(model.JobOutputRead{UID: uid, After: after})
 	if err = cmp.Or(err, badPosition); err != nil {
 		return nil, err
 	}

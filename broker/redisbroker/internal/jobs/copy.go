@@ -14,6 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 )
 
@@ -131,7 +132,7 @@ func (js *Jobs) addJournal(ctx context.Context, queue string, a *Archived) error
 func (js *Jobs) addOutput(ctx context.Context, queue string, a *Archived) error {
 	var events []byte
 	for at, hasMore := (position{uid: a.Job.UID}), true; hasMore; {
-		page, err := js.readOutput(ctx, broker.JobOutputRead{Queue: queue, ID: a.Job.ID}, &at, 0)
+		page, err := js.readOutput(ctx, model.JobOutputRead{Queue: queue, ID: a.Job.ID}, &at, 0)
 		if errors.Is(err, broker.ErrCorrupt) { // one damaged job must not stop the copy of all others
 			break
 		} else if err != nil {

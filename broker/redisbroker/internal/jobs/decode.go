@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // fields are the names and values that describe_job of job/jobview.lua returns.
@@ -94,7 +95,7 @@ func (f fields) job() broker.Job {
 		job.Error, job.Reason, job.EndedBy = "", "", f[layout.FieldEndedBy]
 	case broker.JobFailed:
 		if digest := lastVersion(job.Attempts); digest != "" && job.Version == "" {
-			job.EndedBy = broker.ShortDigest(digest)
+			job.EndedBy = model.ShortDigest(digest)
 		}
 		job.Error = whyFailed(job.Reason, record.Unescape(f[layout.FieldDescription]), job.Error)
 	}
@@ -112,9 +113,9 @@ func lastVersion(attempts []broker.Attempt) (digest string) {
 // whyFailed prefers the handler's last error to a description that only says that a limit was reached.
 func whyFailed(reason, description, lastError string) string {
 	switch {
-	case lastError != "" && (reason == broker.ReasonMaxDeliveryCount || reason == broker.ReasonRemoteUnavailable):
+	case lastError != "" && (reason == model.ReasonMaxDeliveryCount || reason == model.ReasonRemoteUnavailable):
 		return lastError
-	case reason == broker.ReasonWorkflowFailed:
+	case reason == model.ReasonWorkflowFailed:
 		return description
 	case reason != "" && description != "":
 		return reason + ": " + description
@@ -123,7 +124,7 @@ func whyFailed(reason, description, lastError string) string {
 }
 
 // addToPage adds a reply of the script job_list.
-func addToPage(page *broker.JobPage, reply any) {
+func addToPage(page *model.JobPage, reply any) {
 	page.Next, page.Counts = "", map[broker.JobStatus]int64{}
 	parts, _ := reply.([]any)
 	if len(parts) < 2 {

@@ -13,9 +13,10 @@ import (
 	"parley/broker/redisbroker/internal/deadletter"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/model"
 )
 
-// Jobs implements broker.Jobs.
+// Jobs implements model.Jobs.
 type Jobs struct {
 	conn        *conn.Client
 	dir         *catalog.Directory
@@ -49,19 +50,19 @@ func (js *Jobs) metaOf(ctx context.Context, queue string) (string, error) {
 	return js.conn.Keys().Prefix(queue) + "meta", err
 }
 
-// Job implements broker.Jobs.
+// Job implements model.Jobs.
 func (js *Jobs) Job(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	return js.show(ctx, queue, id, uid, "", 0)
 }
 
-// StartedJob implements broker.Jobs.
-func (js *Jobs) StartedJob(ctx context.Context, queue string, sent broker.Receipt) (broker.Job, error) {
+// StartedJob implements model.Jobs.
+func (js *Jobs) StartedJob(ctx context.Context, queue string, sent model.Receipt) (broker.Job, error) {
 	return js.show(ctx, queue, sent.MessageID, "", strconv.FormatInt(sent.SequenceNumber, 10), 0)
 }
 
 func (js *Jobs) show(ctx context.Context, queue, id, uid, sent string, watchMS int64) (broker.Job, error) {
 	meta, err := js.metaOf(ctx, queue)
-	if err = cmp.Or(err, broker.CheckID("job id", id, broker.MaxIDChars)); err != nil {
+	if err = cmp.Or(err, model.CheckID("job id", id, model.MaxIDChars)); err != nil {
 		return broker.Job{}, err
 	}
 	reply, err := js.reader.read(ctx, meta, record.Escape(id), uid, sent, watchMS)
@@ -83,16 +84,16 @@ func errCursor(cursor string) error {
 
 func checkPage(status broker.JobStatus, limit int) error {
 	switch {
-	case status != "" && !slices.Contains(broker.JobStatuses(), status):
-		return broker.ErrInvalid.With("unknown job status %.60q; use one of %v", status, broker.JobStatuses())
-	case limit < 1 || limit > broker.MaxJobPage:
-		return broker.ErrInvalid.With("a page has 1 to %d jobs, not %d", broker.MaxJobPage, limit)
+	case status != "" && !slices.Contains(model.JobStatuses(), status):
+		return broker.ErrInvalid.With("unknown job status %.60q; use one of %v", status, model.JobStatuses())
+	case limit < 1 || limit > model.MaxJobPage:
+		return broker.ErrInvalid.With("a page has 1 to %d jobs, not %d", model.MaxJobPage, limit)
 	}
 	return nil
 }
 
-// ListJobs implements broker.Jobs.
-func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (page broker.JobPage, err error) {
+// ListJobs implements model.Jobs.
+func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobStatus, cursor string, limit int) (page model.JobPage, err error) {
 	below, err := strconv.ParseUint(cmp.Or(cursor, "0"), 10, 53)
 	if err != nil {
 		return page, errCursor(cursor)
@@ -116,7 +117,7 @@ func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobSta
 	}
 }
 
-// CancelJob implements broker.Jobs and broker.Workflows. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
+// CancelJob implements model.Jobs and model.Workflows. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
 func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string, force bool) (broker.Job, error) {
 	job, err := js.Job(ctx, queue, id, uid)
 	if err != nil {
@@ -137,7 +138,7 @@ func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string, force bool
 	return job, nil
 }
 
-// RetryJob implements broker.Jobs.
+// RetryJob implements model.Jobs.
 func (js *Jobs) RetryJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	job, err := js.Job(ctx, queue, id, uid)
 	switch {
@@ -173,16 +174,16 @@ func (js *Jobs) resubmit(ctx context.Context, queue string, job *broker.Job) err
 // reportsPerCall bounds one script call.
 const reportsPerCall = 256
 
-// ReportJobs implements broker.Jobs.
-func (js *Jobs) ReportJobs(ctx context.Context, queue string, reports []broker.JobReport) ([]error, error) {
+// ReportJobs implements model.Jobs.
+func (js *Jobs) ReportJobs(ctx context.Context, queue string, reports []model.JobReport) ([]error, error) {
 	meta, err := js.metaOf(ctx, queue)
 	for i := range reports {
-		err = cmp.Or(err, broker.CheckJobProgress(reports[i].Progress))
+		err = cmp.Or(err, model.CheckJobProgress(reports[i].Progress))
 	}
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(reports, func(r broker.JobReport) bool { return r.Output != nil }) {
+	if slices.ContainsFunc(reports, func(r model.JobReport) bool { return r.Output != nil }) {
 		if len(reports) > 1 || reports[0].Progress != nil {
 			return nil, broker.ErrInvalid.With("report a job's output in a call of its own")
 		}

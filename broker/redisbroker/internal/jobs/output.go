@@ -12,16 +12,17 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // appendOutput returns the answer to a report that has output.
-func (js *Jobs) appendOutput(ctx context.Context, meta string, r broker.JobReport) (answer, err error) {
+func (js *Jobs) appendOutput(ctx context.Context, meta string, r model.JobReport) (answer, err error) {
 	out := r.Output
 	if out.Sequence < 1 {
 		return nil, broker.ErrInvalid.With("the sequence is %d; number the chunks of an attempt from 1", out.Sequence)
 	}
-	if len(out.Chunk) > broker.MaxJobOutputChunk {
-		return nil, broker.ErrJobDataSize.With("the chunk has %d bytes, and the limit is %d; split it", len(out.Chunk), broker.MaxJobOutputChunk)
+	if len(out.Chunk) > model.MaxJobOutputChunk {
+		return nil, broker.ErrJobDataSize.With("the chunk has %d bytes, and the limit is %d; split it", len(out.Chunk), model.MaxJobOutputChunk)
 	}
 	call := func(needsRoom bool) ([]string, error) {
 		return js.conn.RepeatStrings(ctx, "job_append", meta, js.conn.Now(), cmp.Or(r.Reader, record.TokenReader(r.Token)), record.Escape(r.ID),
@@ -55,7 +56,7 @@ func (p position) String() string {
 	return fmt.Sprintf("%s.%d.%s", p.uid, p.events, cmp.Or(p.stamp, "0"))
 }
 
-func startOf(read broker.JobOutputRead) (position, error) {
+func startOf(read model.JobOutputRead) (position, error) {
 	if read.After == "" {
 		return position{uid: read.UID}, nil
 	}
@@ -68,10 +69,10 @@ func startOf(read broker.JobOutputRead) (position, error) {
 }
 
 // JobOutput returns a page of a job's output.
-func (js *Jobs) JobOutput(ctx context.Context, read broker.JobOutputRead) (broker.JobOutputPage, error) {
+func (js *Jobs) JobOutput(ctx context.Context, read model.JobOutputRead) (model.JobOutputPage, error) {
 	at, err := startOf(read)
 	if err != nil {
-		return broker.JobOutputPage{}, err
+		return model.JobOutputPage{}, err
 	}
 	page, err := js.readOutput(ctx, read, &at, 0)
 	if err != nil || len(page.Events) > 0 || read.Wait <= 0 {
@@ -103,9 +104,9 @@ func (js *Jobs) JobOutput(ctx context.Context, read broker.JobOutputRead) (broke
 }
 
 // readOutput returns the page after at, and advances at.
-func (js *Jobs) readOutput(ctx context.Context, read broker.JobOutputRead, at *position, watch time.Duration) (page broker.JobOutputPage, err error) {
+func (js *Jobs) readOutput(ctx context.Context, read model.JobOutputRead, at *position, watch time.Duration) (page model.JobOutputPage, err error) {
 	meta, err := js.metaOf(ctx, read.Queue)
-	if err = cmp.Or(err, broker.CheckID("job id", read.ID, broker.MaxIDChars)); err != nil {
+	if err = cmp.Or(err, model.CheckID("job id", read.ID, model.MaxIDChars)); err != nil {
 		return page, err
 	}
 	reply, err := js.conn.RepeatStrings(ctx, "job_output", meta, js.conn.Now(), record.Escape(read.ID), at.uid,
@@ -114,7 +115,7 @@ func (js *Jobs) readOutput(ctx context.Context, read broker.JobOutputRead, at *p
 		return page, cmp.Or(err, unknown(read.Queue, read.ID))
 	}
 	add := func(kind broker.OutputType, attempt int, data string) {
-		page.Events = append(page.Events, broker.JobOutput{Type: kind, Position: at.String(), Attempt: attempt, Data: data})
+		page.Events = append(page.Events, model.JobOutput{Type: kind, Position: at.String(), Attempt: attempt, Data: data})
 	}
 	uid, status, total, skipped := reply[0], reply[1], reply[2], reply[3]
 	if skipped == "0" && at.events > 0 {
@@ -125,7 +126,7 @@ func (js *Jobs) readOutput(ctx context.Context, read broker.JobOutputRead, at *p
 	for _, stored := range reply[4:] {
 		parts := strings.SplitN(stored, " ", 4)
 		if len(parts) < 4 {
-			return broker.JobOutputPage{}, broker.ErrCorrupt.With("another program has damaged the output of job %q", read.ID)
+			return model.JobOutputPage{}, broker.ErrCorrupt.With("another program has damaged the output of job %q", read.ID)
 		}
 		at.events, at.stamp = at.events+1, parts[0]
 		attempt, _ := strconv.Atoi(parts[2])

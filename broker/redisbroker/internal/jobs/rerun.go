@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // How much of each input read returns. A greater value is a number of bytes.
@@ -51,12 +52,12 @@ func (js *Jobs) JobWithInput(ctx context.Context, queue, id, uid string) (broker
 }
 
 // RerunJob starts the finished job with that uid again, and returns the new job.
-func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun broker.JobRerun) (broker.Job, error) {
+func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun model.JobRerun) (broker.Job, error) {
 	return js.rerun(ctx, queue, id, uid, rerun, nil)
 }
 
 // RerunArchived is RerunJob for a job of the history.
-func (js *Jobs) RerunArchived(ctx context.Context, queue string, old *Archived, rerun broker.JobRerun) (broker.Job, error) {
+func (js *Jobs) RerunArchived(ctx context.Context, queue string, old *Archived, rerun model.JobRerun) (broker.Job, error) {
 	if old.Job.Input == nil || old.Job.Input.Body == nil && rerun.Input == nil {
 		return broker.Job{}, rerunError(queue, old.Job.ID, []string{"NO_INPUT"})
 	}
@@ -71,7 +72,7 @@ func (a *Archived) IsLastRerun(key string) bool {
 var compressionMark = regexp.MustCompile(`parley\.size,zstd=\d+`)
 
 // rerun reads the job from Redis unless archived is given.
-func (js *Jobs) rerun(ctx context.Context, queue, id, uid string, rerun broker.JobRerun, archived *Archived) (broker.Job, error) {
+func (js *Jobs) rerun(ctx context.Context, queue, id, uid string, rerun model.JobRerun, archived *Archived) (broker.Job, error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {
 		return broker.Job{}, err

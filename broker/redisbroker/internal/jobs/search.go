@@ -13,6 +13,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 )
 
@@ -24,7 +25,7 @@ const (
 	parallelScans = 16
 
 	// maxPassedChildren bounds a page that looks for top-level jobs, which the console repeats every few seconds. It gets past the largest workflow.
-	maxPassedChildren = 2 * broker.MaxJournalEntries
+	maxPassedChildren = 2 * model.MaxJournalEntries
 )
 
 // candidate is one job in a reply of job_scan, or in the history.
@@ -147,13 +148,13 @@ func (js *Jobs) beginScan(ctx context.Context, s *scan, status broker.JobStatus)
 }
 
 // SearchJobs returns one page of the jobs that match, newest first.
-func (js *Jobs) SearchJobs(ctx context.Context, search broker.JobSearch) (broker.JobPage, error) {
+func (js *Jobs) SearchJobs(ctx context.Context, search model.JobSearch) (model.JobPage, error) {
 	page, _, err := js.Search(ctx, Search{JobSearch: search})
 	return page, err
 }
 
 // Search is SearchJobs for both stores. It also returns, by queue, why a history could not be read.
-func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage, unreadHistory map[string]error, err error) {
+func (js *Jobs) Search(ctx context.Context, search Search) (page model.JobPage, unreadHistory map[string]error, err error) {
 	scans, err := scansAt(&search)
 	if err = cmp.Or(err, checkPage(search.Status, search.Limit)); err != nil {
 		return page, nil, err
@@ -199,7 +200,7 @@ func (js *Jobs) Search(ctx context.Context, search Search) (page broker.JobPage,
 	return page, unreadHistory, cmp.Or(ctx.Err(), err)
 }
 
-func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool {
+func matches(c *candidate, search *model.JobSearch, page *model.JobPage) bool {
 	isTooLate := !search.Until.IsZero() && !c.created.Before(search.Until)
 	if c.lacksWords || isTooLate || c.created.Before(search.Since) || !strings.HasPrefix(c.id, search.IDPrefix) {
 		return false
@@ -208,7 +209,7 @@ func matches(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool 
 }
 
 // matchesVersion looks at failed attempts too, because the stable version retries what a canary has failed.
-func matchesVersion(c *candidate, prefix string, page *broker.JobPage) bool {
+func matchesVersion(c *candidate, prefix string, page *model.JobPage) bool {
 	agrees := func(digest string) bool { // a plain job keeps only the start of a digest
 		return digest != "" && (strings.HasPrefix(digest, prefix) || strings.HasPrefix(prefix, digest))
 	}
@@ -221,7 +222,7 @@ func matchesVersion(c *candidate, prefix string, page *broker.JobPage) bool {
 	return agrees(c.version)
 }
 
-func matchesInput(c *candidate, search *broker.JobSearch, page *broker.JobPage) bool {
+func matchesInput(c *candidate, search *model.JobSearch, page *model.JobPage) bool {
 	input := record.DecodeJobInput(c.id, c.header, nil)
 	if input == nil {
 		page.NotKept++

@@ -7,15 +7,15 @@ import (
 	"strconv"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/jobhistory"
 )
 
-// Search is a broker.JobSearch that can also match words and read the history.
+// Search is a model.JobSearch that can also match words and read the history.
 type Search struct {
-	broker.JobSearch
+	model.JobSearch
 	Words jobhistory.Words
 	// Implied are in the text of every job that Match selects, and let a database use its index.
 	Implied jobhistory.Words

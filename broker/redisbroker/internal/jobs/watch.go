@@ -9,7 +9,7 @@ import (
 	"parley/broker"
 )
 
-// WatchJob implements broker.Jobs.
+// WatchJob implements model.Jobs.
 func (js *Jobs) WatchJob(ctx context.Context, queue, id, uid string, yield func(broker.Job) bool) error {
 	var seen broker.Job
 	if uid == "" { // notifications name a job by its number

@@ -7,13 +7,14 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // mailPerRead bounds what one commit moves from the mail to the journal.
 const mailPerRead = 500
 
-// ReadJournal implements broker.Workflows.
-func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (part broker.JournalPart, err error) {
+// ReadJournal implements model.Workflows.
+func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (part model.JournalPart, err error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {
 		return part, err
@@ -42,10 +43,10 @@ func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, m
 }
 
 // decodeMail reads what add_mail of job/workflow.lua writes.
-func decodeMail(item string) broker.JobMail {
+func decodeMail(item string) model.JobMail {
 	var f [5]string
 	copy(f[:], strings.SplitN(item, "|", len(f)))
-	mail := broker.JobMail{Kind: f[0], ID: record.Unescape(f[1]), At: record.Time(f[2]), Name: record.Unescape(f[3]), Data: []byte(f[4])}
+	mail := model.JobMail{Kind: f[0], ID: record.Unescape(f[1]), At: record.Time(f[2]), Name: record.Unescape(f[3]), Data: []byte(f[4])}
 	mail.Kind, mail.Traceparent, _ = strings.Cut(mail.Kind, ",")
 	if mail.Kind == string(broker.JobCompleted) {
 		mail.IsText, mail.Name = mail.Name == "text", ""
@@ -54,7 +55,7 @@ func decodeMail(item string) broker.JobMail {
 		var why [3]string
 		copy(why[:], strings.SplitN(f[4], "|", len(why)))
 		mail.Data = []byte(whyFailed(record.Unescape(why[0]), record.Unescape(why[1]), record.Unescape(why[2])))
-		mail.Cause, mail.Name = cmp.Or(mail.Name, broker.CauseOfReason(record.Unescape(why[0]), string(mail.Data))), ""
+		mail.Cause, mail.Name = cmp.Or(mail.Name, model.CauseOfReason(record.Unescape(why[0]), string(mail.Data))), ""
 	}
 	return mail
 }
@@ -64,10 +65,10 @@ func (js *Jobs) checkSignal(ctx context.Context, queue string, signal *broker.Jo
 	if err != nil {
 		return err
 	}
-	return signal.Check(e.Settings.MaxMessageSize)
+	return model.CheckSignal(*signal, e.Settings.MaxMessageSize)
 }
 
-// SignalJob implements broker.Workflows. It finds the uid first, so that a repeated call cannot reach a later job with the same id.
+// SignalJob implements model.Workflows. It finds the uid first, so that a repeated call cannot reach a later job with the same id.
 func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal broker.JobSignal) (broker.Job, error) {
 	signal.Key = cmp.Or(signal.Key, record.NewUID())
 	if err := js.checkSignal(ctx, queue, &signal); err != nil {
@@ -89,7 +90,7 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	case reply[0] == "ENDED":
 		return job, broker.ErrJobStatus.With("job %q has ended as %s, so it takes no signal", id, job.Status)
 	case reply[0] == "TOO_MANY":
-		return job, broker.ErrJobDataSize.With("job %q has %d signals that it has not awaited; check their names, or send again later", id, broker.MaxUnreadSignals)
+		return job, broker.ErrJobDataSize.With("job %q has %d signals that it has not awaited; check their names, or send again later", id, model.MaxUnreadSignals)
 	case reply[0] == "TOO_LARGE":
 		return job, broker.ErrJobDataSize.With("the journal of job %q has no room for the signal; a long workflow must call restart", id)
 	case reply[0] == "FULL":
@@ -100,7 +101,7 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	return job, nil
 }
 
-// PinJob implements broker.Workflows.
+// PinJob implements model.Workflows.
 func (js *Jobs) PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // ChoresAtOnce is how many chores of one pool run concurrently. A node is called by three pools (its queues' own chores, transmissions, and
@@ -21,7 +22,7 @@ const ChoresAtOnce = 8
 type chore struct{ again bool } // requested again while it was running
 
 // choreFunc runs a chore and records its results in the report.
-type choreFunc func(context.Context, *broker.MaintenanceReport) error
+type choreFunc func(context.Context, *model.MaintenanceReport) error
 
 // start begins a chore of a queue unless it runs already; then it runs once more.
 func (m *Maintainer) start(ctx context.Context, prefix, what string, do choreFunc) {
@@ -33,7 +34,7 @@ func (m *Maintainer) start(ctx context.Context, prefix, what string, do choreFun
 func (m *Maintainer) startIn(ctx context.Context, pool, prefix, what string, do choreFunc) {
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()
-	m.state.start(ctx, m.state.pool(pool), what+" "+prefix, func(ctx context.Context, rep *broker.MaintenanceReport) {
+	m.state.start(ctx, m.state.pool(pool), what+" "+prefix, func(ctx context.Context, rep *model.MaintenanceReport) {
 		err := do(ctx, rep)
 		if err == nil {
 			m.worked(prefix, what)
@@ -58,7 +59,7 @@ func (k *agenda) pool(name string) chan struct{} {
 
 // start runs do in the background once pool has room; a nil pool is unlimited. do is cancelled with ctx, the pass's context, or when the client
 // is closed. The caller holds k.mu.
-func (k *agenda) start(ctx context.Context, pool chan struct{}, name string, do func(context.Context, *broker.MaintenanceReport)) {
+func (k *agenda) start(ctx context.Context, pool chan struct{}, name string, do func(context.Context, *model.MaintenanceReport)) {
 	if c := k.chores[name]; c != nil {
 		c.again = true
 		return
@@ -71,7 +72,7 @@ func (k *agenda) start(ctx context.Context, pool chan struct{}, name string, do 
 			defer func() { <-pool }()
 		}
 		for more := true; more; {
-			var rep broker.MaintenanceReport
+			var rep model.MaintenanceReport
 			if ctx.Err() == nil {
 				do(ctx, &rep)
 			}
@@ -158,7 +159,7 @@ func (m *Maintainer) dueAnswered(ctx context.Context, prefix string, a conn.Answ
 		return nil
 	}
 	if d.Promoted > 0 {
-		m.state.did(&broker.MaintenanceReport{Promoted: d.Promoted, Ready: []string{m.conn.Keys().PathOf(prefix)}})
+		m.state.did(&model.MaintenanceReport{Promoted: d.Promoted, Ready: []string{m.conn.Keys().PathOf(prefix)}})
 	}
 	m.noteBlocked(prefix, d.Blocked)
 	m.planDue(prefix, d.Next)
@@ -181,7 +182,7 @@ func (m *Maintainer) dueAnswered(ctx context.Context, prefix string, a conn.Answ
 func (m *Maintainer) Published(topic string) { m.shareOut(m.conn.Life(), topic) }
 
 func (m *Maintainer) shareOut(ctx context.Context, topic string) {
-	m.start(ctx, m.conn.Keys().Prefix(topic), "what waits at the topic", func(ctx context.Context, _ *broker.MaintenanceReport) error {
+	m.start(ctx, m.conn.Keys().Prefix(topic), "what waits at the topic", func(ctx context.Context, _ *model.MaintenanceReport) error {
 		return m.promoter.ShareOut(ctx, topic)
 	})
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/promote"
+	"parley/internal/model"
 )
 
 // followUp re-arms the timers and reaps the readers that a reply of due named. Replies queue up while the chore runs: each names other timers,
@@ -14,7 +14,7 @@ func (m *Maintainer) followUp(ctx context.Context, prefix string, d *promote.Due
 	m.state.mu.Lock()
 	m.state.followUps[prefix] = append(m.state.followUps[prefix], d)
 	m.state.mu.Unlock()
-	m.start(ctx, prefix, "timers and dead readers", func(ctx context.Context, rep *broker.MaintenanceReport) error {
+	m.start(ctx, prefix, "timers and dead readers", func(ctx context.Context, rep *model.MaintenanceReport) error {
 		m.state.mu.Lock()
 		replies := m.state.followUps[prefix]
 		delete(m.state.followUps, prefix)

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/define"
+	"parley/internal/model"
 )
 
 // NamespaceTask is maintenance that belongs to no single queue. It keeps its own schedule.
@@ -29,7 +29,7 @@ func (m *Maintainer) startNamespaceTasks(ctx context.Context) {
 		if m.state.chores[name] != nil || !task.Due() {
 			continue
 		}
-		m.state.start(ctx, nil, name, func(ctx context.Context, _ *broker.MaintenanceReport) {
+		m.state.start(ctx, nil, name, func(ctx context.Context, _ *model.MaintenanceReport) {
 			err := task.Run(ctx)
 			m.recordOutcome(ctx, name, err)
 			m.state.mu.Lock()

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/promote"
+	"parley/internal/model"
 )
 
 // Pipeline limits per node. Redis serves other clients between two reads of a connection, each of which takes in about a hundred calls.
@@ -92,12 +92,12 @@ func (m *Maintainer) startNodes(ctx context.Context) bool {
 		}
 		if len(n.todo)+len(n.behind) > 0 || !n.asked && n.soonest != 0 {
 			n.asked = true
-			k.start(ctx, nil, "node "+name, func(ctx context.Context, _ *broker.MaintenanceReport) {
+			k.start(ctx, nil, "node "+name, func(ctx context.Context, _ *model.MaintenanceReport) {
 				m.state.nodeDone(ctx, name, m.maintainNode(ctx, n))
 			})
 		}
 		if looks := "looks at " + name; len(n.unseen) > 0 && k.chores[looks] == nil {
-			k.start(ctx, nil, looks, func(ctx context.Context, _ *broker.MaintenanceReport) {
+			k.start(ctx, nil, looks, func(ctx context.Context, _ *model.MaintenanceReport) {
 				m.state.nodeDone(ctx, name, m.lookOver(ctx, n))
 			})
 		}

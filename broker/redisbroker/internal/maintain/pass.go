@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/define"
@@ -13,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/transmit"
 	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/model"
 )
 
 // Maintainer runs a namespace's maintenance: due messages and timers, transmissions, dead readers and lost queues.
@@ -56,7 +56,7 @@ type agenda struct {
 	watched  map[string]time.Time // plugins' queues that are inspected in every sweep → when each last had a new message or a reader
 
 	followUps map[string][]*promote.DueReply // by key prefix: replies that wait for followUp
-	rep       broker.MaintenanceReport       // what was done since the last pass ended
+	rep       model.MaintenanceReport        // what was done since the last pass ended
 	tried     map[string]bool                // nodes that were called in this pass
 	failed    map[string]error               // nodes whose maintenance failed in this pass
 
@@ -130,9 +130,9 @@ func (k *agenda) node(name string) *nodeAgenda {
 	return n
 }
 
-// Maintain implements broker.Maintainer. It maintains the queues known to have due work, and inspects queues every sweepEvery. Cluster nodes,
+// Maintain implements model.Maintainer. It maintains the queues known to have due work, and inspects queues every sweepEvery. Cluster nodes,
 // queues and transmission streams are handled independently: a pass waits at most PassPatience for any of them.
-func (m *Maintainer) Maintain(ctx context.Context) (broker.MaintenanceReport, error) {
+func (m *Maintainer) Maintain(ctx context.Context) (model.MaintenanceReport, error) {
 	m.passMu.Lock()
 	defer m.passMu.Unlock()
 	m.hub.Begin()
@@ -195,16 +195,16 @@ func (k *agenda) tells() bool {
 }
 
 // report returns and resets the results since its last call.
-func (k *agenda) report() broker.MaintenanceReport {
+func (k *agenda) report() model.MaintenanceReport {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	rep := k.rep
-	k.rep = broker.MaintenanceReport{}
+	k.rep = model.MaintenanceReport{}
 	return rep
 }
 
 // did merges a chore's results into the report.
-func (k *agenda) did(rep *broker.MaintenanceReport) {
+func (k *agenda) did(rep *model.MaintenanceReport) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.rep.Promoted += rep.Promoted
@@ -221,7 +221,7 @@ func (k *agenda) did(rep *broker.MaintenanceReport) {
 // maintainDefinitions maintains the namespace-wide keys. On a Cluster they are on one node; while it is unreachable, the cached definitions are
 // used.
 func (m *Maintainer) maintainDefinitions(ctx context.Context) error {
-	keep := func(ctx context.Context, rep *broker.MaintenanceReport) error {
+	keep := func(ctx context.Context, rep *model.MaintenanceReport) error {
 		if err := m.dir.Fresh(ctx); err != nil {
 			return err
 		}
@@ -230,12 +230,12 @@ func (m *Maintainer) maintainDefinitions(ctx context.Context) error {
 	if m.conn.Clustered() && m.dir.Now().IsRead() {
 		m.state.mu.Lock()
 		defer m.state.mu.Unlock()
-		m.state.start(ctx, nil, "definitions", func(ctx context.Context, rep *broker.MaintenanceReport) {
+		m.state.start(ctx, nil, "definitions", func(ctx context.Context, rep *model.MaintenanceReport) {
 			_ = keep(ctx, rep) // the next pass retries; a node's failure is logged by the node's own chore
 		})
 		return nil
 	}
-	var rep broker.MaintenanceReport
+	var rep model.MaintenanceReport
 	err := keep(ctx, &rep)
 	m.state.did(&rep)
 	return err
@@ -267,7 +267,7 @@ func (m *Maintainer) unsee(ctx context.Context) {
 }
 
 // endPass returns the pass's report, with the time of the next due work. It returns an error if maintenance failed on every node.
-func (m *Maintainer) endPass(ctx context.Context) (broker.MaintenanceReport, error) {
+func (m *Maintainer) endPass(ctx context.Context) (model.MaintenanceReport, error) {
 	rep := m.state.report()
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()

@@ -3,8 +3,8 @@ package maintain
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
+	"parley/internal/model"
 )
 
 // locksAtOnce is how many locks of a queue one call checks for holders that are not registered readers.
@@ -21,7 +21,7 @@ func (m *Maintainer) ghostsAnswered(ctx context.Context, prefix string, a conn.A
 	case "NOENT":
 		m.startRemake(ctx, prefix)
 	case "NOGROUP":
-		m.start(ctx, prefix, "rebuild", func(ctx context.Context, rep *broker.MaintenanceReport) error {
+		m.start(ctx, prefix, "rebuild", func(ctx context.Context, rep *model.MaintenanceReport) error {
 			rep.Repaired = append(rep.Repaired, m.conn.Keys().QueueOf(prefix))
 			return m.promoter.Rebuild(ctx, prefix)
 		})
@@ -30,14 +30,14 @@ func (m *Maintainer) ghostsAnswered(ctx context.Context, prefix string, a conn.A
 }
 
 func (m *Maintainer) startRemake(ctx context.Context, prefix string) {
-	m.start(ctx, prefix, "remake", func(ctx context.Context, rep *broker.MaintenanceReport) error {
+	m.start(ctx, prefix, "remake", func(ctx context.Context, rep *model.MaintenanceReport) error {
 		return m.remake(ctx, m.conn.Keys().QueueOf(prefix), rep)
 	})
 }
 
 // remake configures a queue whose keys are gone although the directory has it: a master of a Cluster came back empty, or an apply
 // has not reached it yet.
-func (m *Maintainer) remake(ctx context.Context, queue string, rep *broker.MaintenanceReport) error {
+func (m *Maintainer) remake(ctx context.Context, queue string, rep *model.MaintenanceReport) error {
 	if err := m.dir.Load(ctx); err != nil { // it may have been deleted just now
 		return err
 	}

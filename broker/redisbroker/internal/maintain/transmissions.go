@@ -3,7 +3,7 @@ package maintain
 import (
 	"context"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // transmitTask, followed by the target, names the chore of one transmission stream.
@@ -12,10 +12,10 @@ const transmitTask = "transmit to "
 // startTransmissions starts a separate chore for each transmission stream of a queue, so that a slow or unreachable target does not block
 // the others.
 func (m *Maintainer) startTransmissions(ctx context.Context, prefix string) {
-	m.start(ctx, prefix, "transmissions", func(ctx context.Context, _ *broker.MaintenanceReport) error {
+	m.start(ctx, prefix, "transmissions", func(ctx context.Context, _ *model.MaintenanceReport) error {
 		targets, err := m.transmitter.Targets(ctx, prefix)
 		for _, t := range targets {
-			m.startIn(ctx, m.transmitter.Pool(ctx, prefix, t), prefix, transmitTask+t, func(ctx context.Context, rep *broker.MaintenanceReport) error {
+			m.startIn(ctx, m.transmitter.Pool(ctx, prefix, t), prefix, transmitTask+t, func(ctx context.Context, rep *model.MaintenanceReport) error {
 				at, err := m.transmitter.TransmitStream(ctx, prefix, t, rep)
 				m.planDue(prefix, at)
 				return err
@@ -29,7 +29,7 @@ func (m *Maintainer) startTransmissions(ctx context.Context, prefix string) {
 func (m *Maintainer) forwardDeadLetters(ctx context.Context, queues []string) {
 	for _, q := range queues {
 		if e, _ := m.dir.Now().Queue(q); e.Settings.ForwardDeadTo != "" {
-			m.start(ctx, m.conn.Keys().Prefix(q), "forward dead letters", func(ctx context.Context, rep *broker.MaintenanceReport) error {
+			m.start(ctx, m.conn.Keys().Prefix(q), "forward dead letters", func(ctx context.Context, rep *model.MaintenanceReport) error {
 				return m.transmitter.ForwardDeadLetters(ctx, q, rep)
 			})
 		}

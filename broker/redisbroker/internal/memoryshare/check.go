@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/inspect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -70,14 +70,14 @@ func (c *checker) check(r *round) (step int64) {
 }
 
 // nodes leaves out those that do not answer in time.
-func (c *checker) nodes(ctx context.Context) (map[string]broker.ServerMemory, error) {
+func (c *checker) nodes(ctx context.Context) (map[string]model.ServerMemory, error) {
 	ctx, cancel := context.WithTimeout(ctx, server.LookTimeout)
 	defer cancel()
 	c.unstored, c.totalUnstored = c.pending.byPlugin()
 	return c.conn.CountedMemory(ctx)
 }
 
-func (c *checker) checkCrowded(ctx context.Context, r *round, nodes map[string]broker.ServerMemory, step int64) (failed error) {
+func (c *checker) checkCrowded(ctx context.Context, r *round, nodes map[string]model.ServerMemory, step int64) (failed error) {
 	isWatcher := r.isPoll && c.becomeWatcher(ctx)
 	if c.countAndDecide(r, nodes, step, isWatcher) {
 		nodes, failed = c.measure(ctx)
@@ -108,7 +108,7 @@ func (c *checker) becomeWatcher(ctx context.Context) bool {
 }
 
 // countAndDecide adds a round to the last survey, and reports whether a new one is needed.
-func (c *checker) countAndDecide(r *round, nodes map[string]broker.ServerMemory, step int64, isWatcher bool) bool {
+func (c *checker) countAndDecide(r *round, nodes map[string]model.ServerMemory, step int64, isWatcher bool) bool {
 	s, mayMeasure := c.last, isWatcher || r.total >= step
 	if s == nil {
 		return mayMeasure
@@ -128,7 +128,7 @@ func (c *checker) countAndDecide(r *round, nodes map[string]broker.ServerMemory,
 }
 
 // measure makes a new survey, and returns the nodes as they are after it.
-func (c *checker) measure(ctx context.Context) (map[string]broker.ServerMemory, error) {
+func (c *checker) measure(ctx context.Context) (map[string]model.ServerMemory, error) {
 	if c.last != nil {
 		select {
 		case <-time.After(time.Until(c.last.at.Add(pauseBeforeAny * c.last.took))):
@@ -145,7 +145,7 @@ func (c *checker) measure(ctx context.Context) (map[string]broker.ServerMemory, 
 }
 
 // judge gives a plugin the mark that the last survey calls for.
-func (c *checker) judge(ctx context.Context, r *round, nodes map[string]broker.ServerMemory, plugin string, h *holding) error {
+func (c *checker) judge(ctx context.Context, r *round, nodes map[string]model.ServerMemory, plugin string, h *holding) error {
 	over := c.last.overOn(nodes, h, c.unstored[plugin], c.totalUnstored)
 	h.wasOver = len(over) > 0
 	if !h.wasOver {

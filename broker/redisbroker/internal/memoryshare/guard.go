@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/internal/model"
 )
 
 const (
@@ -77,7 +77,7 @@ func (g *Guard) MayStart(plugin string) bool {
 
 // MaySettle counts an attempt before it is settled. A plugin that adds faster than the checks follow waits for one. It reports false if the attempt
 // must be released, because it would take too much of what is left.
-func (g *Guard) MaySettle(ctx context.Context, plugin string, reader any, s *broker.Settlement) bool {
+func (g *Guard) MaySettle(ctx context.Context, plugin string, reader any, s *model.Settlement) bool {
 	bytes := growthOf(s)
 	if bytes <= 0 {
 		return true
@@ -122,12 +122,12 @@ func (g *Guard) count(plugin string, bytes int64) (_ *round, mustWait bool) {
 }
 
 // growthOf estimates what settling s adds to Redis, less what it frees.
-func growthOf(s *broker.Settlement) int64 {
+func growthOf(s *model.Settlement) int64 {
 	bytes, messages := len(s.FailText)+len(s.Description), s.Unit.Messages
 	switch s.Verdict {
-	case broker.VerdictRelease:
+	case model.VerdictRelease:
 		return 0
-	case broker.VerdictCommit:
+	case model.VerdictCommit:
 		for i := range messages {
 			bytes -= messageBytes + len(messages[i].Body)
 		}
@@ -143,7 +143,7 @@ func growthOf(s *broker.Settlement) int64 {
 		switch {
 		case e.Journal != nil:
 			bytes += len(e.Journal.Page)
-		case e.Kind == broker.EffectPutState || e.Kind == broker.EffectDeleteState:
+		case e.Kind == model.EffectPutState || e.Kind == model.EffectDeleteState:
 			bytes -= len(s.Unit.State[e.Key])
 		case e.SettlesMessage() && e.Index < len(messages):
 			bytes += len(messages[e.Index].Body) // it stays

@@ -3,9 +3,9 @@ package memoryshare
 import (
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/inspect"
+	"parley/internal/model"
 )
 
 const (
@@ -21,15 +21,15 @@ const (
 )
 
 // room is what a node has free below roomEndsAt. It may be negative.
-func room(node broker.ServerMemory) int64 { return node.Limit/100*roomEndsAt - node.Used }
+func room(node model.ServerMemory) int64 { return node.Limit/100*roomEndsAt - node.Used }
 
-func reserveShare(node broker.ServerMemory) int64 { return (node.Limit - node.Used) / reserveDivisor }
+func reserveShare(node model.ServerMemory) int64 { return (node.Limit - node.Used) / reserveDivisor }
 
 // share is how much one plugin may have of a crowded node.
-func share(node broker.ServerMemory) int64 { return max(roomFactor*room(node), reserveShare(node)) }
+func share(node model.ServerMemory) int64 { return max(roomFactor*room(node), reserveShare(node)) }
 
 // isCrowded reports whether shares apply. Otherwise nothing needs measuring.
-func isCrowded(node broker.ServerMemory) bool {
+func isCrowded(node model.ServerMemory) bool {
 	return node.Limit > 0 && node.Used > node.Limit/100*boundFrom
 }
 
@@ -57,7 +57,7 @@ type holding struct {
 }
 
 // newSurvey gives each plugin the baseline that follows from the survey before, which may be nil.
-func newSurvey(began time.Time, nodes map[string]broker.ServerMemory, queues []inspect.Usage, known *catalog.Known, before *survey) *survey {
+func newSurvey(began time.Time, nodes map[string]model.ServerMemory, queues []inspect.Usage, known *catalog.Known, before *survey) *survey {
 	s := &survey{at: time.Now(), took: time.Since(began), used: map[string]int64{}, evictable: map[string]int64{}, plugins: map[string]*holding{}}
 	for address, node := range nodes {
 		s.used[address] = node.Used
@@ -108,13 +108,13 @@ func (s *survey) add(plugin string, q *inspect.Usage, bytes int64) *holding {
 }
 
 // net returns a node without its finished jobs, which give way, and with more bytes. They may have been evicted since the survey, so only growth counts.
-func (s *survey) net(address string, node broker.ServerMemory, more int64) broker.ServerMemory {
+func (s *survey) net(address string, node model.ServerMemory, more int64) model.ServerMemory {
 	node.Used = max(node.Used, s.used[address]) - s.evictable[address] + more
 	return node
 }
 
 // overOn returns the nodes on which a plugin with own more bytes has more than its share, when all plugins have total more.
-func (s *survey) overOn(nodes map[string]broker.ServerMemory, h *holding, own, total int64) (addresses []string) {
+func (s *survey) overOn(nodes map[string]model.ServerMemory, h *holding, own, total int64) (addresses []string) {
 	for address, bytes := range h.byNode {
 		node := s.net(address, nodes[address], total)
 		if isCrowded(node) && bytes+own > share(node) {
@@ -125,13 +125,13 @@ func (s *survey) overOn(nodes map[string]broker.ServerMemory, h *holding, own, t
 }
 
 // mayBeOutgrown reports whether a plugin that has added a step on this host could be over its share by now.
-func (s *survey) mayBeOutgrown(nodes map[string]broker.ServerMemory, plugin string, step int64) bool {
+func (s *survey) mayBeOutgrown(nodes map[string]model.ServerMemory, plugin string, step int64) bool {
 	h := s.plugins[plugin]
 	return h.added >= step && len(s.overOn(nodes, h, countFactor*h.added, countFactor*s.added)) > 0
 }
 
 // mayHaveChanged reports whether some plugin has a mark, or would be over its share if all growth were its own.
-func (s *survey) mayHaveChanged(nodes map[string]broker.ServerMemory) bool {
+func (s *survey) mayHaveChanged(nodes map[string]model.ServerMemory) bool {
 	var growth int64
 	for address, node := range nodes {
 		growth = max(growth, node.Used-s.used[address])

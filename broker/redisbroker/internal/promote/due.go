@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Promoter makes due work deliverable: scheduled messages, ended backoffs, timers, and the messages of dead readers.
@@ -21,7 +22,7 @@ type Promoter struct {
 	topics *publish.Publisher
 
 	// Reaped is called with each attempt that Promote reaps, since no maintenance report includes it.
-	Reaped atomic.Pointer[func(*broker.DeadAttempt)]
+	Reaped atomic.Pointer[func(*model.DeadAttempt)]
 }
 
 // New returns a Promoter for the queues of a server.
@@ -35,7 +36,7 @@ func (pr *Promoter) Promote(ctx context.Context, prefix string) error {
 	if err := pr.PromoteTopic(ctx, prefix); err != nil {
 		return err
 	}
-	var rep broker.MaintenanceReport
+	var rep model.MaintenanceReport
 	_, _, err := pr.dueAll(ctx, prefix, &rep)
 	if observe := pr.Reaped.Load(); observe != nil {
 		for i := range rep.DeadReaders {
@@ -79,7 +80,7 @@ func ParseDue(a []string) (d DueReply, ok bool) {
 }
 
 // dueAll calls due until nothing more is due. It leaves a burst of run-time schedules to maintenance, since that may never end.
-func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.MaintenanceReport) (next int64, promoted int, err error) {
+func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *model.MaintenanceReport) (next int64, promoted int, err error) {
 	for pace := new(Pace); ; pace.Yield(ctx, pr.conn, prefix) {
 		done := pace.Measure()
 		a, err := pr.conn.RepeatStrings(ctx, "due", prefix+"meta", pr.conn.Now(), pr.conn.Direct(), pace.Limit())
@@ -102,7 +103,7 @@ func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *broker.Maint
 }
 
 // FollowDue does what due cannot do itself: it reaps the dead readers that due named, reviews holds, and re-arms repeating timers.
-func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, rep *broker.MaintenanceReport) error {
+func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, rep *model.MaintenanceReport) error {
 	strandedUntil := pr.strandedUntil(ctx, prefix, d.Dead)
 	for _, name := range d.Dead {
 		if err := pr.reap(ctx, prefix, name, strandedUntil, rep); err != nil {
@@ -121,14 +122,14 @@ func (pr *Promoter) FollowDue(ctx context.Context, prefix string, d *DueReply, r
 }
 
 // reap releases a dead reader's messages and counts their attempts.
-func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string, rep *broker.MaintenanceReport) error {
+func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string, rep *model.MaintenanceReport) error {
 	lock := record.IsToken(name)
 	a, err := pr.conn.RepeatStrings(ctx, "reap", prefix+"meta", pr.conn.Now(), name, pr.conn.Direct(), record.Flag(lock), pr.conn.ExcusedLeases(prefix), strandedUntil)
 	if err != nil {
 		return err
 	}
 	for i := 1; i+3 < len(a); i += 4 {
-		d := broker.DeadAttempt{Queue: pr.conn.Keys().PathOf(prefix), Reader: name, Uncertain: a[i+3] == "uncertain"}
+		d := model.DeadAttempt{Queue: pr.conn.Keys().PathOf(prefix), Reader: name, Uncertain: a[i+3] == "uncertain"}
 		var ok bool
 		if d.Message, ok = record.DecodeHead(a[i], a[i+1]); ok {
 			d.Message.Validation = pr.dir.Letter(&d.Message)
@@ -141,13 +142,13 @@ func (pr *Promoter) reap(ctx context.Context, prefix, name, strandedUntil string
 		}
 		switch a[i+3] {
 		case "excused":
-			d.Consequence = broker.Lost
+			d.Consequence = model.Lost
 		case "bury":
-			d.Consequence = broker.DeadLettered
+			d.Consequence = model.DeadLettered
 		case "trip":
-			d.Consequence = broker.QueueTurned
+			d.Consequence = model.QueueTurned
 		default:
-			d.Consequence = broker.RolledBack
+			d.Consequence = model.RolledBack
 		}
 		rep.DeadReaders = append(rep.DeadReaders, d)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // mostProbes bounds the queues that one review probes, per hold.
@@ -21,7 +21,7 @@ type room struct {
 
 // reviewHolds probes the targets for which a queue is held back (scripts/lazy/holdback.lua), and admits one unit if all of them have room.
 // request is that of the script due.
-func (pr *Promoter) reviewHolds(ctx context.Context, prefix, request string, rep *broker.MaintenanceReport) error {
+func (pr *Promoter) reviewHolds(ctx context.Context, prefix, request string, rep *model.MaintenanceReport) error {
 	queue, inCycle := pr.conn.Keys().QueueOf(prefix), ""
 	round, holds, _ := strings.Cut(request, "|")
 	for reason, target := range record.EachHold(holds) {

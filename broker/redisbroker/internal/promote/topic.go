@@ -3,8 +3,8 @@ package promote
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // PromoteTopic fans out a topic's due messages, if prefix belongs to the topic or one of its subscriptions.
@@ -25,7 +25,7 @@ func (pr *Promoter) PromoteTopic(ctx context.Context, prefix string) error {
 	if record.Int(ready) == 0 && record.Int(due) == 0 {
 		return nil
 	}
-	var rep broker.MaintenanceReport
+	var rep model.MaintenanceReport
 	if _, _, err := pr.dueAll(ctx, key, &rep); err != nil {
 		return err
 	}

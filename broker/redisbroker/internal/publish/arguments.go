@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // part is a message with the range of subscriptions whose copies one call stores, usually all of them.
@@ -62,7 +63,7 @@ func (c *call) add(p part) {
 			forms++
 		}
 	}
-	if s.copies == 0 && p.done == "" && p.Properties[broker.PropertyDeadLetterSource] != "" {
+	if s.copies == 0 && p.done == "" && p.Properties[model.PropertyDeadLetterSource] != "" {
 		c.keepDead(p.Message)
 		forms++
 	}
@@ -71,7 +72,7 @@ func (c *call) add(p part) {
 
 // unroutedNote is the script's argument that says whether no subscription selected m, and what to report if it is dropped.
 func (t *topic) unroutedNote(m *Message, s *sharing) string {
-	if !s.unrouted || m.done != "" || s.copies > 0 || m.Properties[broker.PropertyDeadLetterSource] != "" {
+	if !s.unrouted || m.done != "" || s.copies > 0 || m.Properties[model.PropertyDeadLetterSource] != "" {
 		return record.Flag(s.unrouted && m.done == "")
 	}
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(m.Properties)), func(name string) bool { return broker.SystemProperty(name) || broker.TraceProperty(name) })
@@ -80,7 +81,7 @@ func (t *topic) unroutedNote(m *Message, s *sharing) string {
 	if sender == nil {
 		return note + "|"
 	}
-	step, _ := json.Marshal(broker.Step{Kind: broker.StepUnrouted, At: m.at, Queue: t.name, MessageID: m.MessageID, Origin: sender[1], Sender: sender[2]}) // nothing here can fail
+	step, _ := json.Marshal(broker.Step{Kind: model.StepUnrouted, At: m.at, Queue: t.name, MessageID: m.MessageID, Origin: sender[1], Sender: sender[2]}) // nothing here can fail
 	return note + "traceparent=" + sender[0] + "|" + string(step)
 }
 
@@ -101,8 +102,8 @@ const topicItself = "0"
 // queue has already deleted it.
 func (c *call) keepDead(m *Message) {
 	f := c.topic.form(m, &m.Outgoing, "")
-	text := record.EscapeReason("no subscription wants this dead letter of " + m.Properties[broker.PropertyDeadLetterSource])
-	c.parts = append(c.parts, f.owner, f.rest, f.ttl, broker.ReasonNoSubscription, text, topicItself)
+	text := record.EscapeReason("no subscription wants this dead letter of " + m.Properties[model.PropertyDeadLetterSource])
+	c.parts = append(c.parts, f.owner, f.rest, f.ttl, model.ReasonNoSubscription, text, topicItself)
 	c.before = nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 )
 
@@ -164,7 +165,7 @@ func (t *topic) lacksSession(sub int, f *form) bool { return t.subs[sub].session
 
 // noSession turns f into a dead letter for lacking a session id.
 func (f *form) noSession() {
-	f.reason, f.text = record.Escape(broker.ReasonNoSession), record.Escape("the subscription takes only messages that have a session id")
+	f.reason, f.text = record.Escape(model.ReasonNoSession), record.Escape("the subscription takes only messages that have a session id")
 }
 
 func (s *sharing) add(f form, to int) {
@@ -185,10 +186,10 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 		ttl = d
 	}
 	f := form{rest: record.WithUID(record.WithDelivery(record.RestOf(out, out.MessageID), m.Delivery), uid), ttl: record.Duration(ttl)}
-	if out.Properties[broker.PropertyHops] != "" {
+	if out.Properties[model.PropertyHops] != "" {
 		f.rest = record.RestOfForwarded(*out, uid, m.Delivery)
 	}
-	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[broker.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
+	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[model.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
 		f.rest = record.Unnamed(f.rest)
 	}
 	f.rest = m.Stored.Mark(f.rest)
@@ -234,7 +235,7 @@ func (t *topic) check(m *Message, out broker.Outgoing) error {
 		})
 	}
 	limit := t.settings.MaxMessageSize
-	if err := broker.CheckOutgoing(&out, limit); err != nil || m.omitted == 0 {
+	if err := model.CheckOutgoing(&out, limit); err != nil || m.omitted == 0 {
 		return err
 	}
 	if size := out.Size() + m.omitted; size > limit {

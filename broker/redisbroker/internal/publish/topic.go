@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 	"parley/internal/model/filter"
 )
 
@@ -60,7 +61,7 @@ func (p *Publisher) topic(ctx context.Context, name string) (*topic, error) {
 
 func newTopic(settings *broker.QueueSettings, subs []broker.QueueSettings, version string) (*topic, error) {
 	t := &topic{name: settings.Name, version: version, settings: *settings, rest: -1, subs: make([]subscription, len(subs))}
-	t.azure = settings.Topic != nil && settings.Topic.FilterDialect == broker.DialectAzure
+	t.azure = settings.Topic != nil && settings.Topic.FilterDialect == model.DialectAzure
 	var all []filter.Rule
 	for i := range subs {
 		_, name, _ := broker.SplitSubscription(subs[i].Name)

@@ -8,6 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // ErrServerChanged ends a sweep that must begin again.
@@ -22,14 +23,14 @@ const (
 // noJob stands for the arguments that effect.JobOfReceipt returns for a job.
 var noJob = []any{"", "", "", ""}
 
-// Apply implements broker.Receipts.ApplyReceipt.
-func (rs *Receipts) Apply(ctx context.Context, queue string, r *broker.DatabaseReceipt) (bool, error) {
-	applied, _, err := rs.ApplyInOrder(ctx, []broker.QueueReceipt{{Queue: queue, DatabaseReceipt: *r}}, "")
+// Apply implements model.Receipts.ApplyReceipt.
+func (rs *Receipts) Apply(ctx context.Context, queue string, r *model.DatabaseReceipt) (bool, error) {
+	applied, _, err := rs.ApplyInOrder(ctx, []model.QueueReceipt{{Queue: queue, DatabaseReceipt: *r}}, "")
 	return applied == 1, err
 }
 
-// ApplyInOrder implements broker.Recovery.ApplyReceipts. It passes the recovery fence if the server has the replication id serverID.
-func (rs *Receipts) ApplyInOrder(ctx context.Context, receipts []broker.QueueReceipt, serverID string) (applied int, locked bool, err error) {
+// ApplyInOrder implements model.Recovery.ApplyReceipts. It passes the recovery fence if the server has the replication id serverID.
+func (rs *Receipts) ApplyInOrder(ctx context.Context, receipts []model.QueueReceipt, serverID string) (applied int, locked bool, err error) {
 	args, err := rs.arguments(receipts, serverID)
 	if err != nil {
 		return 0, false, err
@@ -58,7 +59,7 @@ func (rs *Receipts) ApplyInOrder(ctx context.Context, receipts []broker.QueueRec
 }
 
 // arguments encodes as many of the first receipts as fit into one call.
-func (rs *Receipts) arguments(receipts []broker.QueueReceipt, serverID string) ([]any, error) {
+func (rs *Receipts) arguments(receipts []model.QueueReceipt, serverID string) ([]any, error) {
 	flags := rs.conn.Direct()
 	reachesAllQueues := flags != ""
 	if serverID != "" {

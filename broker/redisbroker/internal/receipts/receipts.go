@@ -14,7 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// Receipts does the work of broker.Receipts.
+// Receipts does the work of model.Receipts.
 type Receipts struct {
 	conn *conn.Client
 }
@@ -26,7 +26,7 @@ func (rs *Receipts) appliedKey(queue, source string) string {
 	return rs.conn.Keys().Prefix(queue) + "ap:" + source
 }
 
-// AppliedAt implements broker.Receipts.
+// AppliedAt implements model.Receipts.
 func (rs *Receipts) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
 	times := make([]time.Time, 0, len(numbers))
 	for page := range slices.Chunk(numbers, record.BudgetEntries) {
@@ -49,7 +49,7 @@ func (rs *Receipts) AppliedAt(ctx context.Context, queue, source string, numbers
 	return times, nil
 }
 
-// GroupIsCurrent implements broker.Receipts. It needs no script: the lock is read last, and a reader that still has it has had it throughout.
+// GroupIsCurrent implements model.Receipts. It needs no script: the lock is read last, and a reader that still has it has had it throughout.
 func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
 	var lock *redis.StringCmd
 	commands, _ := rs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
@@ -70,7 +70,7 @@ func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, so
 	return record.ParseLock(lock.Val()).Holder == reader, applied, nil
 }
 
-// Forget implements broker.Receipts.ForgetReceipts.
+// Forget implements model.Receipts.ForgetReceipts.
 func (rs *Receipts) Forget(ctx context.Context, queue, source string, before time.Time) error {
 	for {
 		reply, err := rs.conn.Repeat(ctx, "forget_receipts", rs.conn.Keys().Prefix(queue)+"meta", "", source, before.UnixMilli(), record.BudgetEntries)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Attempts is a failed message's record in the hash att.
@@ -51,12 +52,12 @@ func (a Attempts) String() string {
 const maxHostChars = 100
 
 // AttemptBy encodes who made an attempt as host,digest,trace, which the scripts take after its error. ran may be nil.
-func AttemptBy(client string, ran *broker.Ran) string {
+func AttemptBy(client string, ran *model.Ran) string {
 	if r := []rune(client); len(r) > maxHostChars {
 		client = string(r[:maxHostChars])
 	}
 	if ran == nil {
-		ran = &broker.Ran{}
+		ran = &model.Ran{}
 	}
 	return Escape(client) + "," + Escape(ran.Digest) + "," + Escape(ran.TraceID)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // compressedMark is the header property of a compressed body; its value is the original size. Senders cannot write it, because a comma in
@@ -23,7 +24,7 @@ const (
 	compressWindow = 1 << 20
 	// maxCoders bounds the memory of all encoders on a machine with many cores.
 	maxCoders = 8
-	// maxSizeDigits covers broker.GreatestMessageSize.
+	// maxSizeDigits covers model.GreatestMessageSize.
 	maxSizeDigits = 9
 	// maxExpansion is the best ratio that a frame can have: a run-length block takes 4 bytes for 128 KiB.
 	maxExpansion = 128 << 10 / 4
@@ -40,7 +41,7 @@ var encoder = sync.OnceValue(func() *zstd.Encoder {
 
 // The decoder stops at the capacity of the buffer that it is given, whatever the frame claims or contains.
 var decoder = sync.OnceValue(func() *zstd.Decoder {
-	d, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(broker.GreatestMessageSize), zstd.WithDecoderConcurrency(0))
+	d, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(model.GreatestMessageSize), zstd.WithDecoderConcurrency(0))
 	if err != nil {
 		panic(err) // the options are constants
 	}
@@ -98,7 +99,7 @@ func (b Body) checkSize() error {
 	if !frame.HasFCS || frame.FrameContentSize != uint64(size) {
 		return fmt.Errorf("the frame holds %d bytes, and the header says %.20s", frame.FrameContentSize, b.size)
 	}
-	if size > broker.GreatestMessageSize || size/maxExpansion > len(b.Bytes) {
+	if size > model.GreatestMessageSize || size/maxExpansion > len(b.Bytes) {
 		return fmt.Errorf("a frame of %d bytes cannot expand to %d", len(b.Bytes), size)
 	}
 	return nil
@@ -127,7 +128,7 @@ func (b Body) Original() ([]byte, error) {
 	return body[:len(body):len(body)], err
 }
 
-// Restore gives m its original body. If that fails, m keeps the stored bytes and gets broker.PropertyCorruptBody.
+// Restore gives m its original body. If that fails, m keeps the stored bytes and gets model.PropertyCorruptBody.
 // Its Size stays what the queue's counters have.
 func (b Body) Restore(m *broker.Message) bool {
 	if b.size == "" {
@@ -141,7 +142,7 @@ func (b Body) Restore(m *broker.Message) bool {
 	if m.Properties == nil {
 		m.Properties = map[string]string{}
 	}
-	m.Properties[broker.PropertyCorruptBody], m.Omitted = "the stored zstd frame cannot be decompressed: "+err.Error(), b.Size()-len(b.Bytes)
+	m.Properties[model.PropertyCorruptBody], m.Omitted = "the stored zstd frame cannot be decompressed: "+err.Error(), b.Size()-len(b.Bytes)
 	return false
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func entryOf(b Body) string {
@@ -61,7 +62,7 @@ func TestDecompressionIsBounded(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		m, ok := Decode("1-0", entryOf(b), b.Bytes)
 		runtime.ReadMemStats(&after)
-		if ok || !bytes.Equal(m.Body, b.Bytes) || !strings.Contains(m.Properties[broker.PropertyCorruptBody], "cannot be decompressed") {
+		if ok || !bytes.Equal(m.Body, b.Bytes) || !strings.Contains(m.Properties[model.PropertyCorruptBody], "cannot be decompressed") {
 			t.Errorf("%s: decoded %t to %d bytes with %v", name, ok, len(m.Body), m.Properties)
 		}
 		if n := after.TotalAlloc - before.TotalAlloc; n > 1<<20 {

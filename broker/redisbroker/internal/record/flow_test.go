@@ -7,10 +7,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAFlowKeepsItsStoredForm(t *testing.T) {
-	for text, commit := range map[string]broker.JournalCommit{
+	for text, commit := range map[string]model.JournalCommit{
 		",,0,0,0,0,0,": {},
 		"1000,failed,2,1,3,40,5,a.0.0.0.1.R2.": {
 			Wake: time.UnixMilli(1000), Outcome: broker.JobFailed, Heeded: broker.CancelAtOnce, Children: true,

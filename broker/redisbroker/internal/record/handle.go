@@ -1,6 +1,6 @@
 package record
 
-import "parley/broker"
+import "parley/internal/model"
 
 // The roles of the two sides of a conversation, as their handles show them.
 const (
@@ -30,7 +30,7 @@ func IsHandle(h string) bool {
 func Handle(queueNumber, of, role string) string { return queueNumber + of[8:14] + role + of[15:] }
 
 // ConversationID is shared by both sides: the handle without queue number and role (DG-4).
-func ConversationID(handle string) string { return broker.ConversationID(handle) }
+func ConversationID(handle string) string { return model.ConversationID(handle) }
 
 // WorkflowService precedes the name of a job queue in the service name of its workflows.
 const WorkflowService = "parley/workflow/"

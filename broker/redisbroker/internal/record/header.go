@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Header is a parsed entry header, which is stored as the name of the entry's only field. Its parts stay escaped.
@@ -141,7 +142,7 @@ func returned(mark string) bool {
 
 // escapeFullQueue mends a dead letter of release 0.5 or older, which left the name of a full queue unescaped in the description.
 func escapeFullQueue(dead string) string {
-	const before = "|" + broker.ReasonForwardQuota + "|the queue "
+	const before = "|" + model.ReasonForwardQuota + "|the queue "
 	head, description, found := strings.Cut(dead, before)
 	end := strings.Index(description, " is full: ")
 	if !found || end < 0 {
@@ -186,5 +187,5 @@ func (h *Header) sound() bool {
 
 // Broken reports whether a dead letter was made from a malformed entry. Before KindBroken existed, those were marked by having no time.
 func (h *Header) Broken() bool {
-	return h.Dead != nil && (h.Kind == KindBroken || h.Enqueued == "" && h.Dead.Reason == broker.ReasonMalformedEnvelope)
+	return h.Dead != nil && (h.Kind == KindBroken || h.Enqueued == "" && h.Dead.Reason == model.ReasonMalformedEnvelope)
 }

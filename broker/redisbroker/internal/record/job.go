@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
+	"parley/internal/model"
 )
 
 // WithJobOptions appends the sender's options, most of which are for start_job of job/jobstart.lua, to the rest of a header. The caller must append the uid next.
@@ -18,7 +19,7 @@ func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
 		rest += name + "=" + value
 	}
 	if m.IsCall {
-		add(broker.PropertyCall, "1")
+		add(model.PropertyCall, "1")
 	}
 	if m.Priority != 0 {
 		add(layout.PropertyPriority, strconv.Itoa(m.Priority))

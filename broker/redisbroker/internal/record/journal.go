@@ -6,10 +6,11 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
+	"parley/internal/model"
 )
 
 // JournalArgs returns the arguments of write_journal in job/workflow.lua, for a commit of m.
-func JournalArgs(m *broker.Message, c *broker.JournalCommit) []any {
+func JournalArgs(m *broker.Message, c *model.JournalCommit) []any {
 	var upgrade string
 	if c.Upgrade || m.Journal != nil && m.Journal.Upgrade { // otherwise keep the field: an upgrade may have been requested since the delivery
 		upgrade = Flag(c.Upgrade)

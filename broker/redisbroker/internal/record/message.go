@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Decode decodes an entry's header and body into a message, except for the validation letter, which only the directory knows. ref is where it is
@@ -70,9 +71,9 @@ func Expire(m *broker.Message, queue time.Duration) {
 	if queue == 0 {
 		return
 	}
-	isDeadLetter := m.Dead != nil || m.Properties[broker.PropertyDeadLetterSource] != ""
+	isDeadLetter := m.Dead != nil || m.Properties[model.PropertyDeadLetterSource] != ""
 	if m.Conversation == "" && !isDeadLetter && !m.EnqueuedAt.IsZero() {
-		m.ExpiresAt = broker.Expiry(m.EnqueuedAt, m.ExpiresAt, queue)
+		m.ExpiresAt = model.Expiry(m.EnqueuedAt, m.ExpiresAt, queue)
 	}
 }
 
@@ -87,7 +88,7 @@ func resubmitted(m *broker.Message, mark string) {
 	if m.Properties == nil {
 		m.Properties = map[string]string{}
 	}
-	m.Properties[broker.PropertyResubmitted], m.Properties[broker.PropertyResubmitCount] = number, times
+	m.Properties[model.PropertyResubmitted], m.Properties[model.PropertyResubmitCount] = number, times
 }
 
 // decodeDead fills in the extra fields of a dead letter.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // Consumer names in a stream's pending list. Those that do not belong to a reader say where a message is waiting.
@@ -39,7 +40,7 @@ func ReaderName(process string, n int64) string { return process + ":" + strconv
 // ProcessPrefix returns what the name of a host's reader has in common with all others of its process.
 func ProcessPrefix(reader string) string { return reader[:strings.LastIndexByte(reader, ':')+1] }
 
-// InboxSuffix ends the name of a reader with broker.ReaderOptions.Inbox, for reap.lua.
+// InboxSuffix ends the name of a reader with model.ReaderOptions.Inbox, for reap.lua.
 const InboxSuffix = "i"
 
 // ScreeningSuffix comes before it in the name of a reader that starts a suspect of a crash only once that is admitted.
@@ -71,7 +72,7 @@ const (
 func SessionGroup(id string) string { return sessionGroup + Escape(id) }
 
 // DialogGroup is the name of the lock of a conversation group.
-func DialogGroup(id string) string { return dialogGroup + Escape(broker.GroupID(id)) }
+func DialogGroup(id string) string { return dialogGroup + Escape(model.GroupID(id)) }
 
 // IsDialogGroup reports whether the name of a lock is that of a conversation group.
 func IsDialogGroup(lock string) bool { return strings.HasPrefix(lock, dialogGroup) }

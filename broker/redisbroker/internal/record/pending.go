@@ -5,10 +5,11 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // encodePending returns "kind,name signal,signal,", which pending_of in job/workflow.lua reads. Escape leaves no comma or space in a name.
-func encodePending(p *broker.PendingWork) string {
+func encodePending(p *model.PendingWork) string {
 	text := []byte(p.Step.Kind + "," + Escape(p.Step.Name) + " ")
 	for _, name := range p.Signals {
 		text = append(append(text, Escape(name)...), ',')

@@ -6,17 +6,18 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
+	"parley/internal/model"
 )
 
 func TestACrashNamesItsStep(t *testing.T) {
 	odd := broker.WorkflowStep{Kind: "undo", Name: `a, "b" & c`}
-	stored := func(p broker.PendingWork) string {
+	stored := func(p model.PendingWork) string {
 		step, _, _ := strings.Cut(encodePending(&p), " ")
 		return layout.PropertyStep + "=" + step
 	}
 	for property, want := range map[string]broker.WorkflowStep{
-		stored(broker.PendingWork{Step: odd, Signals: []string{"go"}}):         odd,
-		stored(broker.PendingWork{Signals: []string{"go"}}):                    {},
+		stored(model.PendingWork{Step: odd, Signals: []string{"go"}}):          odd,
+		stored(model.PendingWork{Signals: []string{"go"}}):                     {},
 		layout.PropertyWaits + "=" + Escape(`undo "a, \"b\" & c", 2 children`): odd,
 		layout.PropertyWaits + "=" + Escape(`signal "go"`):                     {},
 	} {

@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
+	"parley/internal/model"
 )
 
 // A header's property list is name=value pairs joined by &. A comma, which no escaped name contains, introduces a mark: name,i=9 is
@@ -59,7 +60,7 @@ func Properties(m *broker.Outgoing) string {
 func RestOfForwarded(m broker.Outgoing, uid, delivery string) string {
 	var noted strings.Builder
 	m.Properties = maps.Clone(m.Properties)
-	for _, name := range []string{broker.PropertyEnqueuedNumber, broker.PropertyHops} {
+	for _, name := range []string{model.PropertyEnqueuedNumber, model.PropertyHops} {
 		writeProperty(&noted, name, "", m.Properties[name])
 		delete(m.Properties, name)
 	}

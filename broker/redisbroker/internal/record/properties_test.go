@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // everyProperty is a message that says all a sender can say, and its list as it is stored.
@@ -34,7 +35,7 @@ func same(m *broker.Message, want *broker.Outgoing) string {
 
 func TestEveryPropertyIsStored(t *testing.T) {
 	m, list := everyProperty()
-	if err := broker.CheckOutgoing(&m, 1000); err != nil {
+	if err := model.CheckOutgoing(&m, 1000); err != nil {
 		t.Fatal(err)
 	}
 	if got := Properties(&m); got != list {

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/layout"
+	"parley/internal/model"
 )
 
 // WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
@@ -51,11 +52,11 @@ func SignalKey(signal *broker.JobSignal) string { return broker.DeriveUID(signal
 
 // SignalWait is the time to live of a signal: how long it waits for its job to start.
 // A signal always has one.
-func SignalWait(m *broker.Outgoing) string { return Duration(cmp.Or(m.TTL, broker.DefaultSignalWait)) }
+func SignalWait(m *broker.Outgoing) string { return Duration(cmp.Or(m.TTL, model.DefaultSignalWait)) }
 
 // SignalProperties are those of a signal that was sent in that trace context.
 func SignalProperties(traceparent string) map[string]string {
-	if traceparent == "" || len(traceparent) > broker.MaxTraceContext {
+	if traceparent == "" || len(traceparent) > model.MaxTraceContext {
 		return nil
 	}
 	return map[string]string{broker.PropertyTraceparent: traceparent}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 const hexDigits = "0123456789ABCDEF"
@@ -57,8 +57,8 @@ func Unescape(s string) string {
 	return string(out)
 }
 
-// EscapeReason encodes human-readable text for storage: valid UTF-8, truncated to broker.MaxReasonChars characters with a marker.
-func EscapeReason(s string) string { return Escape(broker.Truncate(s)) }
+// EscapeReason encodes human-readable text for storage: valid UTF-8, truncated to model.MaxReasonChars characters with a marker.
+func EscapeReason(s string) string { return Escape(model.Truncate(s)) }
 
 // wellEscaped reports whether s is UTF-8 when it is unescaped, and could have come from Escape.
 func wellEscaped(s string) bool {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Window is a host reader's record in the hash win: the messages that it holds.
@@ -31,10 +31,10 @@ const BatchesLine = "batches\n"
 // AppendUnit adds the line of a unit to a reader's record.
 //
 // A batch gets a line for each message, because lazy/unlisted.lua finds a plain message only in a line of its own.
-func AppendUnit(line []byte, u *broker.Unit) []byte {
+func AppendUnit(line []byte, u *model.Unit) []byte {
 	if u.IsBatch() {
 		for i := range u.Messages {
-			line = AppendUnit(line, &broker.Unit{Slot: u.Slot, Messages: u.Messages[i : i+1]})
+			line = AppendUnit(line, &model.Unit{Slot: u.Slot, Messages: u.Messages[i : i+1]})
 		}
 		return line
 	}

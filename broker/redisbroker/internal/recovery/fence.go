@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/receipts"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/transmit"
+	"parley/internal/model"
 	"parley/internal/model/fence"
 )
 
@@ -75,7 +75,7 @@ func New(conn *conn.Client, dir *catalog.Directory, receipts *receipts.Receipts,
 // those of this client that can change it.
 func (f *Fences) ForNewQueues(ctx context.Context, isRestore bool) (func(queue string) string, error) {
 	reports, err := hosts.New(f.conn).Databases(ctx)
-	reports = slices.DeleteFunc(reports, func(r broker.DatabaseReport) bool { return r.PendingReceipts == 0 || r.Age >= reportedWithin })
+	reports = slices.DeleteFunc(reports, func(r model.DatabaseReport) bool { return r.PendingReceipts == 0 || r.Age >= reportedWithin })
 	return func(queue string) (marks string) {
 		awaited := map[string]bool{}
 		for i := range reports {
@@ -127,7 +127,7 @@ func (f *Fences) noteChecked(c *check) {
 }
 
 // Recovery returns the recovery that d owes, or nil. While nothing changes it makes one call per node, or two if scripts cannot call INFO.
-func (f *Fences) Recovery(ctx context.Context, d *fence.Database) (broker.Recovery, error) {
+func (f *Fences) Recovery(ctx context.Context, d *fence.Database) (model.Recovery, error) {
 	last := f.noteAsked(d)
 	if err := f.dir.Fresh(ctx); err != nil {
 		return nil, err

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/receipts"
+	"parley/internal/model"
 	"parley/internal/model/fence"
 )
 
-// recovery implements broker.Recovery for the servers that ran when it began.
+// recovery implements model.Recovery for the servers that ran when it began.
 type recovery struct {
 	*Fences
 	database *fence.Database
@@ -18,8 +18,8 @@ type recovery struct {
 	servers  map[string]string
 }
 
-// ApplyReceipts implements broker.Recovery.
-func (r *recovery) ApplyReceipts(ctx context.Context, receipts []broker.QueueReceipt) (applied int, locked bool, err error) {
+// ApplyReceipts implements model.Recovery.
+func (r *recovery) ApplyReceipts(ctx context.Context, receipts []model.QueueReceipt) (applied int, locked bool, err error) {
 	applied, locked, err = r.receipts.ApplyInOrder(ctx, receipts, r.marks[r.conn.Keys().Prefix(receipts[0].Queue)].server)
 	for i := range applied {
 		if queue := receipts[i].Queue; r.dir.Now().Topics.Is(queue) {
@@ -46,7 +46,7 @@ func (r *recovery) markApplied(ctx context.Context) (map[string]mark, error) {
 	return r.advance(ctx, applied)
 }
 
-// End implements broker.Recovery. The signals and cancels that wait in transmission must reach their jobs before any timer may fire.
+// End implements model.Recovery. The signals and cancels that wait in transmission must reach their jobs before any timer may fire.
 func (r *recovery) End(ctx context.Context) error {
 	marks, err := r.markApplied(ctx)
 	if err != nil {

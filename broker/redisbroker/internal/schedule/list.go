@@ -13,10 +13,11 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // entriesPerRead keeps one command near the byte budget of a script, even if every message has the greatest size.
-const entriesPerRead = record.BudgetBytes / broker.MaxScheduleBody / 2
+const entriesPerRead = record.BudgetBytes / model.MaxScheduleBody / 2
 
 // readAll returns an entry per name, the zero one where there is no schedule.
 func (r *Registry) readAll(ctx context.Context, names []string) (entries []entry, err error) {

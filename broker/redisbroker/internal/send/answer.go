@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // answer is the outcome of a call's messages, or of a consecutive range of them.
@@ -71,7 +71,7 @@ func (a answer) cut(n int) (these, others answer) {
 }
 
 // write fills in r for the message at index i.
-func (a answer) write(i int, r *broker.Receipt) {
+func (a answer) write(i int, r *model.Receipt) {
 	_, r.Unrouted = slices.BinarySearch(a.unrouted, a.offset+i)
 	k, dropped := slices.BinarySearch(a.duplicates, i)
 	if r.Duplicate = dropped; !dropped {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // However a call's messages are divided among those who sent them, each learns of its own.
@@ -17,7 +17,7 @@ func TestAnswersAreCut(t *testing.T) {
 		for n := range 6 {
 			a, b := whole.cut(n)
 			for i := range 5 {
-				var want, got broker.Receipt
+				var want, got model.Receipt
 				whole.write(i, &want)
 				if i < n {
 					a.write(i, &got)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // doubt identifies one message of a sendJob whose outcome is unknown.
@@ -29,7 +30,7 @@ func (s *sender) unknown(ids []string, why error) error {
 
 // recall finds job's messages whose outcome was unknown in an earlier call, waits for that outcome, and fills in the receipts of
 // those that were stored. It leaves the others in job and returns their indexes, or nil if no message was in doubt.
-func (s *sender) recall(ctx context.Context, job *sendJob, out []broker.Receipt) (rest []int, err error) {
+func (s *sender) recall(ctx context.Context, job *sendJob, out []model.Receipt) (rest []int, err error) {
 	found := s.found(job.ids)
 	if len(found) == 0 || job.key != nil || job.signal != nil { // the server recognises a key itself, and signals share their id
 		return nil, nil
@@ -79,7 +80,7 @@ func (s *sender) found(ids []string) map[int]doubt {
 }
 
 // forget clears the doubts about messages whose outcome was just reported. Sending their ids again then makes new messages.
-func (s *sender) forget(out []broker.Receipt) {
+func (s *sender) forget(out []model.Receipt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range out {

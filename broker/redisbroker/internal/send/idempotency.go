@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // idempotency is the idempotency key of a job, as scripts/lib/idempotency.lua takes it.
@@ -35,9 +36,9 @@ func newIdempotency(opt *broker.SendOptions, msgs []broker.Outgoing) (*idempoten
 	if opt.IdempotencyKey == "" {
 		return nil, nil
 	}
-	window := cmp.Or(opt.IdempotencyWindow, broker.DefaultIdempotencyWindow)
-	if window < time.Millisecond || window > broker.MaxIdempotencyWindow {
-		return nil, broker.ErrInvalid.With("the idempotency window is %v; it must be between 1ms and %v", window, broker.MaxIdempotencyWindow)
+	window := cmp.Or(opt.IdempotencyWindow, model.DefaultIdempotencyWindow)
+	if window < time.Millisecond || window > model.MaxIdempotencyWindow {
+		return nil, broker.ErrInvalid.With("the idempotency window is %v; it must be between 1ms and %v", window, model.MaxIdempotencyWindow)
 	}
 	sum := sha256.Sum256([]byte(opt.IdempotencyKey))
 	k := &idempotency{digest: base64.RawURLEncoding.EncodeToString(sum[:18]), window: window}
@@ -141,24 +142,24 @@ func (k *idempotency) isOfPart(stored string) bool {
 }
 
 // replay returns the receipts of the first send with this key, from its record: end of the window, fingerprint, first id, answer.
-func (k *idempotency) replay(queue, stored string, msgs []broker.Outgoing) (broker.SendResult, error) {
+func (k *idempotency) replay(queue, stored string, msgs []broker.Outgoing) (model.SendResult, error) {
 	f := strings.Fields(stored)
 	if len(f) != 4 {
-		return broker.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
+		return model.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
 	}
 	if f[1] != k.fingerprint {
-		return broker.SendResult{}, broker.ErrIdempotencyKeyReused.With("nothing was stored in %q; use a new key for each distinct message", queue)
+		return model.SendResult{}, broker.ErrIdempotencyKeyReused.With("nothing was stored in %q; use a new key for each distinct message", queue)
 	}
 	first, err := parseAnswer(f[3])
 	if err != nil {
-		return broker.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
+		return model.SendResult{}, broker.ErrCorrupt.With("idempotency record %q of %q", stored, queue)
 	}
-	out := make([]broker.Receipt, len(msgs))
+	out := make([]model.Receipt, len(msgs))
 	for i := range out {
 		out[i].MessageID = cmp.Or(msgs[i].MessageID, generatedID(f[2], i))
 		first.write(i, &out[i])
 	}
-	return broker.SendResult{Receipts: out, Replayed: true}, nil
+	return model.SendResult{Receipts: out, Replayed: true}, nil
 }
 
 // flags are what the script append must know about all jobs of a call.

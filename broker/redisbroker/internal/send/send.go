@@ -14,6 +14,7 @@ import (
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/origin"
 )
 
@@ -41,26 +42,26 @@ const (
 	sendTimeout   = 10 * time.Second
 )
 
-// Send implements broker.Sender.
-func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) ([]broker.Receipt, error) {
+// Send implements model.Sender.
+func (ss *Senders) Send(ctx context.Context, queue string, msgs ...broker.Outgoing) ([]model.Receipt, error) {
 	if len(msgs) == 0 {
 		return nil, nil
 	}
 	return ss.send(ctx, queue, &sendJob{}, msgs)
 }
 
-// SendWith implements broker.OptionSender.
-func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (broker.SendResult, error) {
+// SendWith implements model.OptionSender.
+func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOptions, msgs ...broker.Outgoing) (model.SendResult, error) {
 	if opt.Signal != nil || opt.AsSignal != "" {
 		return ss.sendSignal(ctx, queue, opt, msgs)
 	}
 	return ss.sendWith(ctx, queue, opt, nil, msgs)
 }
 
-func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOptions, signal *broker.JobSignal, msgs []broker.Outgoing) (broker.SendResult, error) {
+func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOptions, signal *broker.JobSignal, msgs []broker.Outgoing) (model.SendResult, error) {
 	key, err := newIdempotency(&opt, msgs)
 	if err != nil || len(msgs) == 0 {
-		return broker.SendResult{}, err
+		return model.SendResult{}, err
 	}
 	if key != nil && signal != nil && !opt.AnyContent {
 		key.fingerprint = broker.DeriveUID(key.fingerprint, signal.Name)
@@ -76,17 +77,17 @@ func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOp
 	case key != nil && errors.Is(err, broker.ErrUnknownStored):
 		unknown := broker.ErrUnknownStored.With("repeat the send to %q with the same idempotency key", queue)
 		if ctx.Err() != nil {
-			return broker.SendResult{}, fmt.Errorf("%w: %w", unknown, ctx.Err())
+			return model.SendResult{}, fmt.Errorf("%w: %w", unknown, ctx.Err())
 		}
-		return broker.SendResult{}, unknown
+		return model.SendResult{}, unknown
 	case err == nil && job.replay != "" && !key.isOfPart(job.replay):
 		return key.replay(queue, job.replay, msgs)
 	}
-	return broker.SendResult{Receipts: receipts}, err
+	return model.SendResult{Receipts: receipts}, err
 }
 
 // send encodes msgs into job, which has only its options yet, and stores them.
-func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []broker.Outgoing) ([]broker.Receipt, error) {
+func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []broker.Outgoing) ([]model.Receipt, error) {
 	if p := broker.ParsePath(queue); p.Sub != broker.SubNone {
 		return nil, broker.ErrDeadLetterSend.With("%s takes only what could not be processed: send to %s", queue, broker.ParsePath(queue).Entity)
 	}
@@ -98,7 +99,7 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 		job.key.derive(e, time.Now())
 	}
 	job.done, job.args, job.ids, job.n = make(chan struct{}), make([]any, 0, 6*len(msgs)), make([]string, 0, len(msgs)), len(msgs)
-	out := make([]broker.Receipt, len(msgs))
+	out := make([]model.Receipt, len(msgs))
 	for i := range msgs {
 		if job.signal != nil && i == len(msgs)-1 {
 			job.encodeSignal(&msgs[i], &out[i])
@@ -123,7 +124,7 @@ func (ss *Senders) send(ctx context.Context, queue string, job *sendJob, msgs []
 }
 
 // store submits a job to its queue's sender and waits for the outcome.
-func (ss *Senders) store(ctx context.Context, queue string, job *sendJob, out []broker.Receipt) ([]broker.Receipt, error) {
+func (ss *Senders) store(ctx context.Context, queue string, job *sendJob, out []model.Receipt) ([]model.Receipt, error) {
 	snd := ss.Sender(queue)
 	rest, err := snd.recall(ctx, job, out)
 	if err != nil {
@@ -142,7 +143,7 @@ func (ss *Senders) store(ctx context.Context, queue string, job *sendJob, out []
 	return out, nil
 }
 
-func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.QueueSettings, r *broker.Receipt) error {
+func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.QueueSettings, r *model.Receipt) error {
 	if err := effect.CheckPlain(m, q); err != nil {
 		return err
 	}

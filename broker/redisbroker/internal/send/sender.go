@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/model/origin"
 )
 
@@ -95,7 +96,7 @@ func (s *sender) Waiting() int {
 }
 
 // number writes a stored job's sequence numbers to its receipts. rest are its indexes in out; nil means all.
-func (j *sendJob) number(out []broker.Receipt, rest []int) {
+func (j *sendJob) number(out []model.Receipt, rest []int) {
 	for i := range j.n {
 		k := i
 		if rest != nil {
@@ -290,7 +291,7 @@ func (s *sender) call(f *flight) (answer, error) {
 	sctx, sure := s.senders.replicas.Accepting(ctx, s.queue)
 	r, err := s.ask(sctx, f)
 	if err != nil {
-		if broker.Unanswered(err) { // a rejection by the server already has a complete message
+		if model.Unanswered(err) { // a rejection by the server already has a complete message
 			err = fmt.Errorf("send to queue %q: %w", s.queue, err)
 		}
 		return answer{}, err

@@ -7,25 +7,26 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // sendSignal is SendWith for the options Signal and AsSignal. The signal is the last message of its call.
-func (ss *Senders) sendSignal(ctx context.Context, queue string, opt broker.SendOptions, msgs []broker.Outgoing) (broker.SendResult, error) {
+func (ss *Senders) sendSignal(ctx context.Context, queue string, opt broker.SendOptions, msgs []broker.Outgoing) (model.SendResult, error) {
 	signal := opt.Signal
 	switch {
 	case len(msgs) != 1 || signal != nil && opt.AsSignal != "":
-		return broker.SendResult{}, broker.ErrInvalid.With("a send with a signal has one message, and either Signal or AsSignal")
+		return model.SendResult{}, broker.ErrInvalid.With("a send with a signal has one message, and either Signal or AsSignal")
 	case msgs[0].MessageID == "" || msgs[0].Debounce != 0:
-		return broker.SendResult{}, broker.ErrInvalid.With("a job that is signalled needs an id, and cannot be debounced in the same call")
+		return model.SendResult{}, broker.ErrInvalid.With("a job that is signalled needs an id, and cannot be debounced in the same call")
 	case signal == nil:
 		signal = &broker.JobSignal{Name: opt.AsSignal}
 	default:
 		sender := record.SignalProperties(cmp.Or(signal.Traceparent, msgs[0].Properties[broker.PropertyTraceparent]))
 		msgs = []broker.Outgoing{msgs[0], {MessageID: msgs[0].MessageID, Body: signal.Body, Properties: sender}}
 	}
-	effect := broker.Effect{Kind: broker.EffectSignal, Queue: queue, Text: signal.Name, Message: msgs[len(msgs)-1]}
+	effect := model.Effect{Kind: model.EffectSignal, Queue: queue, Text: signal.Name, Message: msgs[len(msgs)-1]}
 	if err := ss.effects.CheckEffect(ctx, nil, &effect); err != nil {
-		return broker.SendResult{}, err
+		return model.SendResult{}, err
 	}
 	sent, err := ss.sendWith(ctx, queue, opt, signal, msgs)
 	switch {
@@ -40,7 +41,7 @@ func (ss *Senders) sendSignal(ctx context.Context, queue string, opt broker.Send
 }
 
 // encodeSignal adds m as the job's signal.
-func (j *sendJob) encodeSignal(m *broker.Outgoing, r *broker.Receipt) {
+func (j *sendJob) encodeSignal(m *broker.Outgoing, r *model.Receipt) {
 	uid, rest := record.NewUID(), record.RestOf(m, m.MessageID)
 	if j.key != nil {
 		rest = record.WithDelivery(rest, j.key.delivery)

@@ -7,11 +7,12 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // sendToTopic atomically stores messages in a topic's subscriptions. It stores them at the topic first, also atomically, if they are scheduled, if a
 // rule reads their numbers, or if they make too many copies for one call.
-func (ss *Senders) sendToTopic(ctx context.Context, topic string, job *sendJob, msgs []broker.Outgoing, out []broker.Receipt) ([]broker.Receipt, error) {
+func (ss *Senders) sendToTopic(ctx context.Context, topic string, job *sendJob, msgs []broker.Outgoing, out []model.Receipt) ([]model.Receipt, error) {
 	clock, err := ss.topics.Now(ctx, topic)
 	if err != nil {
 		return nil, err

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Accelerators are commands that keep scripts fast on very long lists. Scripts fall back to others without them, so connecting does not require
@@ -22,7 +22,7 @@ func LeastRights(opt Options, ns record.Namespace) (Rights, error) {
 	if err != nil {
 		return Rights{}, err
 	}
-	if err := broker.CheckNamespace(string(ns)); err != nil {
+	if err := model.CheckNamespace(string(ns)); err != nil {
 		return Rights{}, err
 	}
 	a := access{ns, t.cluster, t.DB}

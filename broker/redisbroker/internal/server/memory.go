@@ -9,18 +9,18 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // Memory asks the server, or each master of a Cluster, how much memory it uses and may use. One that does not report it is omitted.
-func (s *Server) Memory(ctx context.Context) ([]broker.ServerMemory, error) {
+func (s *Server) Memory(ctx context.Context) ([]model.ServerMemory, error) {
 	return s.memoryOfMasters(ctx, func(info map[string]string) int64 { return number(info["used_memory"]) })
 }
 
 // CountedMemory is NodeMemory for all masters, by their names in HomeOf.
-func (s *Server) CountedMemory(ctx context.Context) (map[string]broker.ServerMemory, error) {
+func (s *Server) CountedMemory(ctx context.Context) (map[string]model.ServerMemory, error) {
 	all, err := s.memoryOfMasters(ctx, countedBytes)
-	byName := map[string]broker.ServerMemory{}
+	byName := map[string]model.ServerMemory{}
 	for _, node := range all {
 		if !s.cluster {
 			node.Addr = ""
@@ -34,12 +34,12 @@ func countedBytes(info map[string]string) int64 {
 	return number(info["used_memory"]) - max(0, number(info["mem_not_counted_for_evict"]))
 }
 
-func (s *Server) memoryOfMasters(ctx context.Context, usedBytes func(info map[string]string) int64) ([]broker.ServerMemory, error) {
+func (s *Server) memoryOfMasters(ctx context.Context, usedBytes func(info map[string]string) int64) ([]model.ServerMemory, error) {
 	if s.noInfo.Load() {
 		return nil, nil // each denied call would add an entry to the ACL LOG
 	}
 	var mu sync.Mutex // guards all
-	var all []broker.ServerMemory
+	var all []model.ServerMemory
 	ask := func(ctx context.Context, c *redis.Client) error {
 		text, err := c.Info(ctx, "memory").Result()
 		if Infrastructure(err) {
@@ -50,12 +50,12 @@ func (s *Server) memoryOfMasters(ctx context.Context, usedBytes func(info map[st
 		mu.Lock()
 		defer mu.Unlock()
 		if used := usedBytes(m); used >= 0 {
-			all = append(all, broker.ServerMemory{Addr: c.Options().Addr, Used: used, Limit: limit})
+			all = append(all, model.ServerMemory{Addr: c.Options().Addr, Used: used, Limit: limit})
 		}
 		return nil
 	}
 	err := eachMaster(ctx, s, ask)
-	slices.SortFunc(all, func(x, y broker.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
+	slices.SortFunc(all, func(x, y model.ServerMemory) int { return strings.Compare(x.Addr, y.Addr) })
 	return all, s.Fault("ask for the memory", err)
 }
 
@@ -88,7 +88,7 @@ func IsFull(err error) bool {
 
 // NodeMemory returns the memory of the node that has a prefix, without the buffers that Redis does not count towards maxmemory.
 // known is false if the node does not report it.
-func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory broker.ServerMemory, known bool, err error) {
+func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory model.ServerMemory, known bool, err error) {
 	if s.noInfo.Load() {
 		return memory, false, nil
 	}
@@ -102,5 +102,5 @@ func (s *Server) NodeMemory(ctx context.Context, prefix string) (memory broker.S
 	}
 	m := parseInfo(text)
 	used := countedBytes(m)
-	return broker.ServerMemory{Used: used, Limit: s.limitOf(ctx, node, m)}, used >= 0, nil
+	return model.ServerMemory{Used: used, Limit: s.limitOf(ctx, node, m)}, used >= 0, nil
 }

@@ -16,6 +16,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/hosts"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // A point is a hash from queue number to traffic. Numbers are never reused, so a deleted queue needs no cleanup. It has two more fields.
@@ -53,15 +54,15 @@ func (h *History) now(ctx context.Context) (time.Time, error) {
 
 // latestPoint is the start of the point that a sample taken at now belongs to: a sample describes the interval before it.
 func latestPoint(now time.Time, step time.Duration) time.Time {
-	return now.Add(-broker.HistoryInterval).Truncate(step)
+	return now.Add(-model.HistoryInterval).Truncate(step)
 }
 
-// Read implements broker.History.
-func (h *History) Read(ctx context.Context, r broker.HistoryResolution, queues []string) (broker.TrafficHistory, error) {
-	if !slices.ContainsFunc(broker.HistoryResolutions(), func(kept broker.HistoryResolution) bool {
+// Read implements model.History.
+func (h *History) Read(ctx context.Context, r model.HistoryResolution, queues []string) (broker.TrafficHistory, error) {
+	if !slices.ContainsFunc(model.HistoryResolutions(), func(kept model.HistoryResolution) bool {
 		return kept.Step == r.Step && r.Points > 0 && r.Points <= kept.Points
 	}) {
-		return broker.TrafficHistory{}, broker.ErrInvalid.With("no history of %d points of %v is kept; choose one of %v", r.Points, r.Step, broker.HistoryResolutions())
+		return broker.TrafficHistory{}, broker.ErrInvalid.With("no history of %d points of %v is kept; choose one of %v", r.Points, r.Step, model.HistoryResolutions())
 	}
 	if err := h.dir.Fresh(ctx); err != nil {
 		return broker.TrafficHistory{}, err
@@ -126,7 +127,7 @@ func (h *History) eachField(ctx context.Context, keys, fields []string, visit fu
 
 // addToPoints adds one sample to the current point of each resolution. Only the client that claimed the interval writes, so this needs no script.
 func (h *History) addToPoints(ctx context.Context, now time.Time, covered time.Duration, sample map[string]broker.Traffic) error {
-	resolutions := broker.HistoryResolutions()
+	resolutions := model.HistoryResolutions()
 	fields := []string{sampledField}
 	for field := range sample {
 		fields = append(fields, field)

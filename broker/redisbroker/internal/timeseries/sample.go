@@ -11,18 +11,19 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 const (
 	// maxGap is the longest time between two samples whose difference is recorded. After a longer one the traffic would show as a false spike.
-	maxGap = 3 * broker.HistoryInterval
+	maxGap = 3 * model.HistoryInterval
 	// hostMemory is how long the counters of a silent host are remembered, so that they are not counted again if it returns.
 	hostMemory = 10 * time.Minute
 	// queuesPerTrip is how many queues are read in one round trip.
 	queuesPerTrip = 500
 )
 
-// Record implements broker.History.
+// Record implements model.History.
 func (h *History) Record(ctx context.Context) error {
 	now, err := h.now(ctx)
 	if err != nil {
@@ -57,7 +58,7 @@ func (h *History) Record(ctx context.Context) error {
 
 // claim reports whether this client is the first to ask for the sample of the current interval.
 func (h *History) claim(ctx context.Context, now time.Time) (bool, error) {
-	interval := now.Truncate(broker.HistoryInterval).Unix()
+	interval := now.Truncate(model.HistoryInterval).Unix()
 	if h.lastTried.Swap(interval) == interval {
 		return false, nil
 	}
@@ -66,7 +67,7 @@ func (h *History) claim(ctx context.Context, now time.Time) (bool, error) {
 }
 
 func (h *History) claimKey(at time.Time) string {
-	return h.key("claim:" + strconv.FormatInt(at.Truncate(broker.HistoryInterval).Unix(), 10))
+	return h.key("claim:" + strconv.FormatInt(at.Truncate(model.HistoryInterval).Unix(), 10))
 }
 
 // sampleQueues adds the traffic from the queues' own counters to sample.

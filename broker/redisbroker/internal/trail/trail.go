@@ -14,9 +14,10 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
-// Trail implements broker.Trail. Each queue has a stream of its steps, in the slot of its other keys, that expires after a long time without
+// Trail implements model.Trail. Each queue has a stream of its steps, in the slot of its other keys, that expires after a long time without
 // additions.
 type Trail struct {
 	conn  *conn.Client
@@ -75,7 +76,7 @@ func (t *Trail) isOfDeletedPlugin(queue string, s *broker.Step) bool {
 // keptStepsOfPlugin is for a template's plugin, of which there may be thousands. So few need no trimming by age, since their stream expires.
 const keptStepsOfPlugin = 300
 
-// KeepSteps implements broker.Trail.
+// KeepSteps implements model.Trail.
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 	// XADD trims either by count or by age, so calls alternate between the two.
 	byAge := t.calls.Add(1)%2 == 0
@@ -98,12 +99,12 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 				return err
 			}
 			add := redis.XAddArgs{Approx: true, Values: []any{"step", text}}
-			kept := int64(broker.KeptSteps)
+			kept := int64(model.KeptSteps)
 			if entry, _ := t.dir.Now().Queue(queue); entry.IsPlugin {
 				kept = keptStepsOfPlugin
 			}
-			if byAge && kept == broker.KeptSteps {
-				add.MinID = strconv.FormatInt(steps[i].At.Add(-broker.KeptFor).UnixMilli(), 10)
+			if byAge && kept == model.KeptSteps {
+				add.MinID = strconv.FormatInt(steps[i].At.Add(-model.KeptFor).UnixMilli(), 10)
 			} else {
 				add.MaxLen = kept
 			}
@@ -116,7 +117,7 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 			}
 		}
 		for key := range written {
-			pipe.PExpire(ctx, key, broker.KeptFor)
+			pipe.PExpire(ctx, key, model.KeptFor)
 		}
 		return nil
 	})
@@ -126,7 +127,7 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 // readSteps is how many entries one call reads.
 const readSteps = 1000
 
-// Steps implements broker.Trail.
+// Steps implements model.Trail.
 func (t *Trail) Steps(ctx context.Context, since time.Time, yield func(*broker.Step) bool) error {
 	queues, err := t.dir.QueueNames(ctx)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // deadRun is how many dead letters go to another queue at once.
@@ -23,7 +24,7 @@ const (
 
 // ForwardDeadLetters moves a queue's dead letters to its forward_dead_letters_to queue, and counts them in rep. It receives them under ordinary
 // locks, so each stays visible at the source until the target has it. The error says why they must wait.
-func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep *broker.MaintenanceReport) error {
+func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep *model.MaintenanceReport) error {
 	e, _ := t.dir.Now().Queue(queue)
 	to := e.Settings.ForwardDeadTo
 	n, err := t.conn.Redis().HGet(ctx, t.conn.Keys().Prefix(queue)+"d:meta", "ready").Result()
@@ -46,7 +47,7 @@ func (t *Transmitter) ForwardDeadLetters(ctx context.Context, queue string, rep 
 	most := record.Fitting(record.BudgetBytes, size, deadRun)
 	var why error
 	for left := int(record.Int(n)); left > 0; left -= most { // at most the initial count, since postponed ones become ready again
-		got, err := t.receiver.Receive(ctx, path, broker.ReceiveOptions{Max: most})
+		got, err := t.receiver.Receive(ctx, path, model.ReceiveOptions{Max: most})
 		if err != nil || len(got) == 0 {
 			return cmp.Or(err, why)
 		}
@@ -78,13 +79,13 @@ func (t *Transmitter) serverOf(ctx context.Context, queue string) (string, error
 
 // sortedDead divides dead letters into those to forward and those that must wait.
 type sortedDead struct {
-	going []broker.Delivery
+	going []model.Delivery
 	rests map[string]time.Duration // retry delays of those that wait, by lock token
 	why   error                    // why the first of those must wait
 }
 
 // sortDead finds out which dead letters of queue could be received where they are forwarded to.
-func (t *Transmitter) sortDead(ctx context.Context, queue, to string, got []broker.Delivery) (sortedDead, error) {
+func (t *Transmitter) sortDead(ctx context.Context, queue, to string, got []model.Delivery) (sortedDead, error) {
 	run, last := sortedDead{rests: map[string]time.Duration{}}, t.lastStop(to)
 	now, err := t.conn.Time(ctx, t.conn.Keys().Prefix(queue))
 	if err != nil {
@@ -105,16 +106,16 @@ func (t *Transmitter) sortDead(ctx context.Context, queue, to string, got []brok
 }
 
 // settlements commits the forwarded dead letters and delays the others. If the target rejected the batch, it releases all of them.
-func (s *sortedDead) settlements(got []broker.Delivery, refused error) []broker.TokenSettlement {
-	all := make([]broker.TokenSettlement, len(got))
+func (s *sortedDead) settlements(got []model.Delivery, refused error) []model.TokenSettlement {
+	all := make([]model.TokenSettlement, len(got))
 	for i, d := range got {
-		st := broker.Settlement{Unit: d.Unit, Verdict: broker.VerdictCommit}
+		st := model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}
 		if refused != nil {
-			st.Verdict = broker.VerdictRelease
+			st.Verdict = model.VerdictRelease
 		} else if rest, stays := s.rests[d.Token]; stays {
-			st.Verdict, st.Pause = broker.VerdictRollback, rest
+			st.Verdict, st.Pause = model.VerdictRollback, rest
 		}
-		all[i] = broker.TokenSettlement{Token: d.Token, Settlement: st}
+		all[i] = model.TokenSettlement{Token: d.Token, Settlement: st}
 	}
 	return all
 }
@@ -122,7 +123,7 @@ func (s *sortedDead) settlements(got []broker.Delivery, refused error) []broker.
 // lastStop returns the queue or topic at the end of name's forwarding chain.
 func (t *Transmitter) lastStop(name string) broker.QueueSettings {
 	e, _ := t.dir.Now().Queue(name)
-	for hops := 0; hops < broker.MaxHops && e.Settings.ForwardTo != ""; hops++ {
+	for hops := 0; hops < model.MaxHops && e.Settings.ForwardTo != ""; hops++ {
 		e, _ = t.dir.Now().Queue(e.Settings.ForwardTo)
 	}
 	return e.Settings
@@ -145,7 +146,7 @@ func (t *Transmitter) takes(ctx context.Context, to *broker.QueueSettings, m *br
 }
 
 // adopt stores the dead letters got, from the queue with that number, in the queue named to. If got is empty, it only checks that they would be accepted.
-func (t *Transmitter) adopt(ctx context.Context, to, number string, got []broker.Delivery) error {
+func (t *Transmitter) adopt(ctx context.Context, to, number string, got []model.Delivery) error {
 	if _, err := t.dir.QueueEntry(ctx, to); err != nil {
 		return err
 	}
@@ -182,17 +183,17 @@ func asForwarded(m *broker.Message) broker.Outgoing {
 		out.Properties = map[string]string{}
 	}
 	for _, name := range []string{
-		broker.PropertyDeadLetterSource, broker.PropertyDeadLetterReason, broker.PropertyDeadLetterDescription, broker.PropertyDeadLetterTime, broker.PropertyLastError,
-		broker.PropertyAttempts,
+		model.PropertyDeadLetterSource, model.PropertyDeadLetterReason, model.PropertyDeadLetterDescription, model.PropertyDeadLetterTime, model.PropertyLastError,
+		model.PropertyAttempts,
 	} {
 		delete(out.Properties, name) // from an earlier dead-lettering
-		if v, ok := m.DeadLetterProperty(name); ok && v != "" {
+		if v, ok := model.DeadLetterProperty(m, name); ok && v != "" {
 			out.Properties[name] = v
 		}
 	}
-	for _, name := range []string{broker.PropertyHops, broker.PropertyPostponements, broker.PropertyPostponedSince, broker.PropertyUnanswered} {
+	for _, name := range []string{model.PropertyHops, model.PropertyPostponements, model.PropertyPostponedSince, model.PropertyUnanswered} {
 		delete(out.Properties, name) // these start again at the target
 	}
-	out.Properties[broker.PropertyEnqueuedNumber] = strconv.FormatInt(m.SequenceNumber, 10)
+	out.Properties[model.PropertyEnqueuedNumber] = strconv.FormatInt(m.SequenceNumber, 10)
 	return out
 }

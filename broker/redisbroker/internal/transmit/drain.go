@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 const (
@@ -52,7 +52,7 @@ func (t *Transmitter) drainStream(ctx context.Context, prefix, target string) er
 		if _, rejections, _ := strings.Cut(state, "|"); !strings.HasPrefix(rejections, "0|") {
 			return nil
 		}
-		next, err := t.TransmitStream(ctx, prefix, target, new(broker.MaintenanceReport))
+		next, err := t.TransmitStream(ctx, prefix, target, new(model.MaintenanceReport))
 		if err != nil || next == 0 {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // TransmitRun is how many entries of a transmission stream are moved per batch of three calls. One at a time, a stream would carry only a few
@@ -44,7 +45,7 @@ func (t *Transmitter) transmitSome(ctx context.Context, prefix, target string, r
 	if queue == "" {
 		if strings.HasPrefix(target, "queue:") {
 			gone := wanted(run)
-			return len(gone), 0, t.TransmitDone(ctx, prefix, target, "bury", broker.ReasonForwardNotFound, record.Escape(why), gone...)
+			return len(gone), 0, t.TransmitDone(ctx, prefix, target, "bury", model.ReasonForwardNotFound, record.Escape(why), gone...)
 		}
 		if t.isDeletedWorkflow(target) {
 			return 1, 0, t.TransmitDone(ctx, prefix, target, "lost", "-8470", "The queue of the workflow has been deleted.", run[0])

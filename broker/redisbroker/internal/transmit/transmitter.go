@@ -20,6 +20,7 @@ import (
 	"parley/broker/redisbroker/internal/publish"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/turn"
+	"parley/internal/model"
 )
 
 // Transmitter moves messages from the transmission streams of queues to their targets, in order and exactly once.
@@ -69,7 +70,7 @@ type Transmission struct {
 }
 
 // TransmitStream moves one stream strictly in order until it is empty, rejected by the target, or leased by another transmitter.
-func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string, rep *broker.MaintenanceReport) (int64, error) {
+func (t *Transmitter) TransmitStream(ctx context.Context, prefix, target string, rep *model.MaintenanceReport) (int64, error) {
 	endPass, err := t.beginPass(ctx, prefix+target)
 	if err != nil {
 		return 0, t.conn.Fault("transmit", err)
@@ -253,7 +254,7 @@ func (t *Transmitter) transmitFail(ctx context.Context, prefix, target, why, cau
 func (t *Transmitter) command(ctx context.Context, queue string, m map[string]string) error {
 	switch m["what"] {
 	case "end":
-		err := t.dialogs.End(ctx, m["handle"], broker.Ending{Code: int(record.Int(m["code"])), Text: m["text"]}, 0)
+		err := t.dialogs.End(ctx, m["handle"], model.Ending{Code: int(record.Int(m["code"])), Text: m["text"]}, 0)
 		if errors.Is(err, broker.ErrUnknownConversation) || errors.Is(err, broker.ErrConversationState) {
 			return nil
 		}

@@ -5,11 +5,12 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // setAside removes units with undecodable messages from a turn's deliveries, for this reader's next call to settle. Those messages
 // are dead-lettered as they are, without counting an attempt, and the rest of their units are released.
-func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*broker.Unit {
+func (h *holdings) setAside(units []*model.Unit, broken map[string]bool) []*model.Unit {
 	left := units[:0]
 	for _, u := range units {
 		good, bad := *u, *u
@@ -30,12 +31,12 @@ func (h *holdings) setAside(units []*broker.Unit, broken map[string]bool) []*bro
 			continue
 		}
 		h.held[u.ID].unit, h.held[u.ID].aside = &bad, true
-		h.aside = append(h.aside, broker.Settlement{Unit: &bad, Verdict: broker.VerdictDeadLetter})
+		h.aside = append(h.aside, model.Settlement{Unit: &bad, Verdict: model.VerdictDeadLetter})
 		if len(good.Messages) > 0 {
 			h.nextID++
 			good.ID = h.nextID
 			h.held[good.ID] = &held{unit: &good}
-			h.aside = append(h.aside, broker.Settlement{Unit: &good, Verdict: broker.VerdictRelease})
+			h.aside = append(h.aside, model.Settlement{Unit: &good, Verdict: model.VerdictRelease})
 		}
 	}
 	return left
@@ -47,7 +48,7 @@ const unattempted = "parley.unattempted"
 // corruptBodies returns why the bodies of msgs cannot be decompressed, or "" if one of them is broken in another way.
 func corruptBodies(msgs []broker.Message) (cause string) {
 	for i := range msgs {
-		if cause = msgs[i].Properties[broker.PropertyCorruptBody]; cause == "" {
+		if cause = msgs[i].Properties[model.PropertyCorruptBody]; cause == "" {
 			break
 		}
 	}
@@ -56,24 +57,24 @@ func corruptBodies(msgs []broker.Message) (cause string) {
 
 // rejectCorrupt dead-letters a message with a corrupt body like any other, so that on_dead_letter applies and it can be edited.
 // A unit of several is first rolled back without counting towards a limit: its messages then come one at a time.
-func rejectCorrupt(u *broker.Unit, cause string) broker.Settlement {
+func rejectCorrupt(u *model.Unit, cause string) model.Settlement {
 	if len(u.Messages) > 1 {
-		return broker.Settlement{Unit: u, Verdict: broker.VerdictRollback, Trial: true, FailReason: broker.ReasonCorruptBody, FailText: cause}
+		return model.Settlement{Unit: u, Verdict: model.VerdictRollback, Trial: true, FailReason: model.ReasonCorruptBody, FailText: cause}
 	}
-	return broker.Settlement{Unit: u, Verdict: broker.VerdictDeadLetter, FailReason: unattempted, Reason: broker.ReasonCorruptBody, Description: cause}
+	return model.Settlement{Unit: u, Verdict: model.VerdictDeadLetter, FailReason: unattempted, Reason: model.ReasonCorruptBody, Description: cause}
 }
 
 // settleAside dead-letters the undecodable units of a receive, which no receiver may see, and delays its waiting suspects.
-func (rc *Receiver) settleAside(ctx context.Context, prefix string, tokens []string, aside []broker.Settlement) error {
-	var all []broker.TokenSettlement
+func (rc *Receiver) settleAside(ctx context.Context, prefix string, tokens []string, aside []model.Settlement) error {
+	var all []model.TokenSettlement
 	for _, s := range aside {
 		if s.Reason == suspectWaits {
-			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: s})
+			all = append(all, model.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: s})
 		}
-		if s.Verdict == broker.VerdictDeadLetter && s.Unit.Slot < len(tokens) {
-			all = append(all, broker.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: broker.Settlement{
-				Verdict: broker.VerdictDeadLetter, FailReason: unattempted,
-				Reason: cmp.Or(s.Reason, broker.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),
+		if s.Verdict == model.VerdictDeadLetter && s.Unit.Slot < len(tokens) {
+			all = append(all, model.TokenSettlement{Token: tokens[s.Unit.Slot], Settlement: model.Settlement{
+				Verdict: model.VerdictDeadLetter, FailReason: unattempted,
+				Reason: cmp.Or(s.Reason, model.ReasonMalformedEnvelope), Description: cmp.Or(s.Description, "the message cannot be decoded"),
 			}})
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // promotionLasts bounds the delay of maintenance that a queue's next due time does not announce, such as reaping a dead host.
@@ -28,7 +28,7 @@ func (b *backlogs) promotedUntil(prefix string) int64 {
 }
 
 // observe records the reply of a receive, which is empty after an error.
-func (b *backlogs) observe(prefix string, reply broker.TurnReply, promoted bool) {
+func (b *backlogs) observe(prefix string, reply model.TurnReply, promoted bool) {
 	switch {
 	case len(reply.Units) == 0 || reply.Waiting == 0:
 		b.until.Delete(prefix)

@@ -3,8 +3,8 @@ package turn
 import (
 	"context"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 const (
@@ -50,7 +50,7 @@ type batch struct {
 }
 
 // add reports whether s still fits. The first one always does: a unit is atomic, whatever its size.
-func (b *batch) add(s *broker.Settlement) bool {
+func (b *batch) add(s *model.Settlement) bool {
 	messages, bytes := 1, b.assumedSize
 	if s.Unit != nil {
 		messages, bytes = len(s.Unit.Messages), 0
@@ -59,14 +59,14 @@ func (b *batch) add(s *broker.Settlement) bool {
 		}
 	}
 	switch {
-	case s.Verdict != broker.VerdictCommit:
+	case s.Verdict != model.VerdictCommit:
 		messages *= singly
 	case s.Unit != nil && len(s.Effects) == 0 && !record.IsDialogGroup(s.Unit.Group): // deleted without being read
 		bytes /= record.ReadBytes / record.BudgetBytes
 	}
 	for i := range s.Effects {
 		bytes += s.Effects[i].Message.Size() + len(s.Effects[i].Value)
-		if s.Effects[i].Kind == broker.EffectRetry {
+		if s.Effects[i].Kind == model.EffectRetry {
 			messages, bytes = messages+singly, bytes+len(s.Effects[i].Text)
 		}
 		if commit := s.Effects[i].Journal; commit != nil {
@@ -80,8 +80,8 @@ func (b *batch) add(s *broker.Settlement) bool {
 
 // turnInBatches settles in as many calls as the budget requires, and receives with the last. When a call fails after others succeeded, their
 // results still count: the remaining units are reported lost, and the next turn returns the error.
-func (r *Reader) turnInBatches(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
-	var done broker.TurnReply
+func (r *Reader) turnInBatches(ctx context.Context, req model.TurnRequest) (model.TurnReply, error) {
+	var done model.TurnReply
 	for rest := req.Settle; len(rest) > 0; {
 		var cost batch
 		n := 0
@@ -99,7 +99,7 @@ func (r *Reader) turnInBatches(ctx context.Context, req broker.TurnRequest) (bro
 		case err != nil:
 			r.unreported, done.Again = err, true
 			for i := range rest {
-				done.Results = append(done.Results, broker.SettleResult{Unit: rest[i].Unit, Consequence: broker.Lost, Err: err})
+				done.Results = append(done.Results, model.SettleResult{Unit: rest[i].Unit, Consequence: model.Lost, Err: err})
 			}
 			return done, nil
 		case done.Results != nil:

@@ -4,24 +4,25 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // warnOfCappedDelay logs, once for each queue, that a settlement gets a shorter delay than it asks for. Rejecting it would redeliver even sooner.
-func (rs *Readers) warnOfCappedDelay(path string, s *broker.Settlement) {
+func (rs *Readers) warnOfCappedDelay(path string, s *model.Settlement) {
 	var asked time.Duration
-	if s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictPostpone {
+	if s.Verdict == model.VerdictRollback || s.Verdict == model.VerdictPostpone {
 		asked = s.Pause
 	}
 	for i := range s.Effects {
-		if s.Effects[i].Kind == broker.EffectRetry {
+		if s.Effects[i].Kind == model.EffectRetry {
 			asked = max(asked, s.Effects[i].After)
 		}
 	}
-	if asked <= broker.MaxAskedPause {
+	if asked <= model.MaxAskedPause {
 		return
 	}
 	e, _ := rs.dir.Now().Queue(broker.ParsePath(path).Entity)
-	granted := broker.AskedPause(asked, e.Settings.Retry)
+	granted := model.AskedPause(asked, e.Settings.Retry)
 	if granted == asked {
 		return
 	}

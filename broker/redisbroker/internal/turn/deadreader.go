@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
+	"parley/internal/model"
 )
 
 // readable returns the entry of the queue of path, when a host may read there.
@@ -24,22 +25,22 @@ func (rs *Readers) readable(ctx context.Context, path string) (catalog.QueueEntr
 }
 
 // withoutBurials turns dead-letter verdicts into failures, because the messages already are dead letters (DL-2).
-func withoutBurials(settle []broker.Settlement) []broker.Settlement {
+func withoutBurials(settle []model.Settlement) []model.Settlement {
 	settle = slices.Clone(settle)
 	for i := range settle {
-		if s := &settle[i]; s.Verdict == broker.VerdictDeadLetter {
-			s.Verdict, s.Pause = broker.VerdictRollback, -1
-			s.FailReason, s.FailText = broker.ReasonHandlerError, broker.ErrDeadLetterAgain.Error()
+		if s := &settle[i]; s.Verdict == model.VerdictDeadLetter {
+			s.Verdict, s.Pause = model.VerdictRollback, -1
+			s.FailReason, s.FailText = model.ReasonHandlerError, broker.ErrDeadLetterAgain.Error()
 		}
 	}
 	return settle
 }
 
 // refuseBurials sets the results of those settlements to say that the messages remain dead letters.
-func refuseBurials(asked []broker.Settlement, results []broker.SettleResult) {
+func refuseBurials(asked []model.Settlement, results []model.SettleResult) {
 	for i := range results {
-		if asked[i].Verdict == broker.VerdictDeadLetter && results[i].Consequence == broker.RolledBack {
-			results[i].Consequence, results[i].Err = broker.Refused, broker.ErrDeadLetterAgain
+		if asked[i].Verdict == model.VerdictDeadLetter && results[i].Consequence == model.RolledBack {
+			results[i].Consequence, results[i].Err = model.Refused, broker.ErrDeadLetterAgain
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // A reader makes batches itself. The scripts deliver plain messages one by one, and its record names each.
@@ -34,7 +35,7 @@ type gathered struct {
 func (h *held) joinsBatch() bool { return h.unit.Group == "" && !h.atts }
 
 // nextBatch returns how many of the waiting messages make the next batch, and how long that may still wait for more.
-func (g *gathering) nextBatch(req *broker.TurnRequest, now time.Time) (size int, wait time.Duration) {
+func (g *gathering) nextBatch(req *model.TurnRequest, now time.Time) (size int, wait time.Duration) {
 	bytes := 0
 	for i, m := range g.waiting {
 		bytes += m.size
@@ -53,9 +54,9 @@ func (g *gathering) nextBatch(req *broker.TurnRequest, now time.Time) (size int,
 
 // fetchFor returns the request that fetches a batch for each empty slot of req. A batch that is ready keeps the first slot for itself,
 // or else the units of sessions could take every slot in every turn.
-func (g *gathering) fetchFor(req broker.TurnRequest, now time.Time) broker.TurnRequest {
+func (g *gathering) fetchFor(req model.TurnRequest, now time.Time) model.TurnRequest {
 	slots := req.Free[:req.Empty]
-	places := min(len(slots), broker.MaxBatch/req.Top)*req.Top - len(g.waiting)
+	places := min(len(slots), model.MaxBatch/req.Top)*req.Top - len(g.waiting)
 	if size, wait := g.nextBatch(&req, now); size > 0 && wait == 0 && len(slots) > 0 {
 		slots = slots[1:]
 	}
@@ -74,9 +75,9 @@ func (g *gathering) fetchFor(req broker.TurnRequest, now time.Time) broker.TurnR
 }
 
 // mayBatch reports whether the queue allows batches. Its settings can change after the host has checked them.
-func (r *Reader) mayBatch(req *broker.TurnRequest) bool {
+func (r *Reader) mayBatch(req *model.TurnRequest) bool {
 	e, _ := r.readers.dir.Now().Queue(r.entity)
-	err := broker.CheckBatch(r.queue, req.Top, req.BatchWait, &e.Settings)
+	err := model.CheckBatch(r.queue, req.Top, req.BatchWait, &e.Settings)
 	if err == nil {
 		r.readers.unbatched.Delete(r.queue)
 	} else if _, warned := r.readers.unbatched.LoadOrStore(r.queue, true); !warned {
@@ -86,7 +87,7 @@ func (r *Reader) mayBatch(req *broker.TurnRequest) bool {
 }
 
 // gatheringTurn is a Turn that joins plain messages.
-func (r *Reader) gatheringTurn(ctx context.Context, req broker.TurnRequest) (broker.TurnReply, error) {
+func (r *Reader) gatheringTurn(ctx context.Context, req model.TurnRequest) (model.TurnReply, error) {
 	r.hasGathered = true
 	rep, err := r.settleAndFetch(ctx, r.fetchFor(req, r.streakClock()))
 	if err != nil || r.isGone() {
@@ -115,10 +116,10 @@ func (r *Reader) gatheringTurn(ctx context.Context, req broker.TurnRequest) (bro
 }
 
 // gather moves the units of rep that join a batch to the waiting ones.
-func (h *holdings) gather(rep *broker.TurnReply, slots int, now time.Time) {
+func (h *holdings) gather(rep *model.TurnReply, slots int, now time.Time) {
 	delivered := len(rep.Units)
-	rep.Units = slices.DeleteFunc(rep.Units, func(u *broker.Unit) bool {
-		m := gathered{held: h.held[u.ID], since: now.Add(-h.held[u.ID].waited), latest: now.Add(broker.MaxBatchWait)}
+	rep.Units = slices.DeleteFunc(rep.Units, func(u *model.Unit) bool {
+		m := gathered{held: h.held[u.ID], since: now.Add(-h.held[u.ID].waited), latest: now.Add(model.MaxBatchWait)}
 		if !m.joinsBatch() {
 			return false
 		}
@@ -134,13 +135,13 @@ func (h *holdings) gather(rep *broker.TurnReply, slots int, now time.Time) {
 		h.seesOthers = 2*others > delivered && (others > slots || h.seesOthers && others == slots)
 	}
 	if delivered > 0 {
-		h.sawGroups = slices.ContainsFunc(rep.Units, func(u *broker.Unit) bool { return u.Group != "" })
+		h.sawGroups = slices.ContainsFunc(rep.Units, func(u *model.Unit) bool { return u.Group != "" })
 	}
 	rep.Again = rep.Again || others < delivered // Redis publishes wake-ups only after a call that has delivered nothing
 }
 
 // join makes one unit of the first size waiting messages.
-func (h *holdings) join(size, slot int) *broker.Unit {
+func (h *holdings) join(size, slot int) *model.Unit {
 	batch, messages := h.waiting[0].held, make([]broker.Message, size)
 	for i, m := range h.waiting[:size] {
 		messages[i] = m.unit.Messages[0]
@@ -165,7 +166,7 @@ func (h *holdings) releaseGathered(matches func(gathered) bool) bool {
 		if !matches(m) {
 			return false
 		}
-		h.aside = append(h.aside, broker.Settlement{Unit: m.unit, Verdict: broker.VerdictRelease, Refund: true})
+		h.aside = append(h.aside, model.Settlement{Unit: m.unit, Verdict: model.VerdictRelease, Refund: true})
 		return true
 	})
 	return len(h.waiting) < before

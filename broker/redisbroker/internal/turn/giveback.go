@@ -16,7 +16,7 @@ type owed struct {
 	shut bool
 }
 
-// Close implements broker.Reader. Even after a failed call, it releases uncounted everything that the server holds under the
+// Close implements model.Reader. Even after a failed call, it releases uncounted everything that the server holds under the
 // reader's names, including the new name of an unanswered resume. The old name goes first, so that a late resume is fenced.
 func (r *Reader) Close(ctx context.Context) error {
 	names := r.leave()

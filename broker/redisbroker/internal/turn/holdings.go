@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // holdings are the units that a reader holds, including those that its next turn settles automatically.
@@ -15,8 +15,8 @@ type holdings struct {
 	autoEnd bool
 	streaks map[string]*streak // of the groups that a turn settles; kept between turns only for its memory
 	// returns are units that Redis delivered but that the reader withheld from the host, because a lookup for them failed.
-	returns []*broker.Unit
-	aside   []broker.Settlement // units that no handler may see: undecodable ones, and suspects that must wait
+	returns []*model.Unit
+	aside   []model.Settlement // units that no handler may see: undecodable ones, and suspects that must wait
 
 	runsPaused int // turns left; see runsPause
 	gathering
@@ -32,7 +32,7 @@ func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 		}
 		q.Followers = q.Followers || has.follows
 		switch {
-		case s.Verdict != broker.VerdictCommit:
+		case s.Verdict != model.VerdictCommit:
 			q.other(s, has.aside)
 		case joinsPrevious(q.settle, i):
 			q.join(s.Unit, has)
@@ -49,7 +49,7 @@ func (h *holdings) describe(q *Request, now time.Time) (closed map[int]bool) {
 }
 
 // kept returns the record of the units that stay held after settle, and the slots that one of them occupies exclusively.
-func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
+func (h *holdings) kept(settle []model.Settlement) (string, map[int]bool) {
 	left := len(h.held)
 	for i := range settle {
 		if h.held[settle[i].Unit.ID] != nil {
@@ -89,12 +89,12 @@ func (h *holdings) kept(settle []broker.Settlement) (string, map[int]bool) {
 }
 
 // exchange removes the settled units and adds the delivered ones. It returns those that handlers may see.
-func (h *holdings) exchange(settle []broker.Settlement, t *turnReply, now time.Time) []*broker.Unit {
+func (h *holdings) exchange(settle []model.Settlement, t *turnReply, now time.Time) []*model.Unit {
 	h.continueStreaks(settle, t.units, now)
 	for i := range settle {
 		delete(h.held, settle[i].Unit.ID)
 	}
-	units := make([]*broker.Unit, 0, len(t.units))
+	units := make([]*model.Unit, 0, len(t.units))
 	for _, has := range t.units {
 		h.nextID++
 		has.unit.ID, has.unit.AutoEnd = h.nextID, h.autoEnd
@@ -111,7 +111,7 @@ func (h *holdings) exchange(settle []broker.Settlement, t *turnReply, now time.T
 
 // sortOut splits pending, the settlements of a call with a lost reply, by what resume found. Those that the call settled go into
 // final, by codes; those still held must be settled again.
-func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, codes map[int]string, final map[uint64]broker.SettleResult) (open []broker.Settlement) {
+func (h *holdings) sortOut(pending []model.Settlement, still map[uint64]bool, codes map[int]string, final map[uint64]model.SettleResult) (open []model.Settlement) {
 	code := make([]string, len(pending))
 	eachUnit(pending, func(n, i int) { code[i] = codes[n] })
 	for i, s := range pending {
@@ -126,10 +126,10 @@ func (h *holdings) sortOut(pending []broker.Settlement, still map[uint64]bool, c
 }
 
 // allPlain reports whether all of settle are commits without effects, of plain messages on their first delivery.
-func (h *holdings) allPlain(settle []broker.Settlement) bool {
+func (h *holdings) allPlain(settle []model.Settlement) bool {
 	for i := range settle {
 		s := &settle[i]
-		if s.Verdict != broker.VerdictCommit || s.Unit.Group != "" || len(s.Effects) > 0 {
+		if s.Verdict != model.VerdictCommit || s.Unit.Group != "" || len(s.Effects) > 0 {
 			return false
 		}
 		if has := h.held[s.Unit.ID]; has == nil || has.atts {

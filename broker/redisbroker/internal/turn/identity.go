@@ -22,7 +22,7 @@ type identity struct {
 	call string
 }
 
-// Name implements broker.Reader.
+// Name implements model.Reader.
 func (id *identity) Name() string {
 	id.mu.Lock()
 	defer id.mu.Unlock()

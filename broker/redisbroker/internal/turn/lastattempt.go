@@ -5,10 +5,11 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // IsLastAttempt reports whether a rollback of u could dead-letter a message or turn the queue OFF. It is safe for concurrent use.
-func (r *Reader) IsLastAttempt(ctx context.Context, u *broker.Unit) bool {
+func (r *Reader) IsLastAttempt(ctx context.Context, u *model.Unit) bool {
 	if r.dead { // dead letters have no limits
 		return false
 	}

@@ -6,12 +6,13 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Locked returns the deliveries of those tokens that still hold a message, without bodies or the ends of their locks.
-func (rc *Receiver) Locked(ctx context.Context, path string, tokens []string) ([]broker.Delivery, error) {
+func (rc *Receiver) Locked(ctx context.Context, path string, tokens []string) ([]model.Delivery, error) {
 	prefix, _ := rc.conn.Keys().PathPrefix(path)
-	var found []broker.Delivery
+	var found []model.Delivery
 	for len(tokens) > 0 {
 		args := []any{rc.conn.Now()}
 		for _, token := range tokens[:min(len(tokens), maxTokens)] {
@@ -28,8 +29,8 @@ func (rc *Receiver) Locked(ctx context.Context, path string, tokens []string) ([
 				if item[3] != "" && !received.IsZero() {
 					m.WaitingSince = waitingSince(&m, item[1], record.Time(item[3]), received)
 				}
-				unit := &broker.Unit{Messages: []broker.Message{m}}
-				found = append(found, broker.Delivery{Token: tokens[0], Unit: unit, ReceivedAt: received})
+				unit := &model.Unit{Messages: []broker.Message{m}}
+				found = append(found, model.Delivery{Token: tokens[0], Unit: unit, ReceivedAt: received})
 			}
 			tokens = tokens[1:]
 		}

@@ -3,7 +3,7 @@ package turn
 import (
 	"context"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // MemoryShares is package memoryshare.
@@ -11,7 +11,7 @@ type MemoryShares interface {
 	// MayStart is asked before an attempt.
 	MayStart(plugin string) bool
 	// MaySettle is asked after it.
-	MaySettle(ctx context.Context, plugin string, reader any, s *broker.Settlement) bool
+	MaySettle(ctx context.Context, plugin string, reader any, s *model.Settlement) bool
 	// Settling is told of a turn that settles.
 	Settling(plugin string, reader any) (settled func())
 }
@@ -23,6 +23,6 @@ func (r *Reader) HasMemoryShare() bool { return r.hasShare }
 func (r *Reader) MayStart() bool { return r.readers.Shares.MayStart(r.entity) }
 
 // MaySettle reports false if a unit must be released in place of s. It is safe for concurrent use.
-func (r *Reader) MaySettle(ctx context.Context, s *broker.Settlement) bool {
+func (r *Reader) MaySettle(ctx context.Context, s *model.Settlement) bool {
 	return r.readers.Shares.MaySettle(ctx, r.entity, r, s)
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // makeGroup recreates a lane's lost consumer group. A failure is saved for the next turn, because this turn has already succeeded.
@@ -22,16 +22,16 @@ func (r *Reader) mend(ctx context.Context) error {
 }
 
 // withReturns appends to settle the units that r itself releases or dead-letters.
-func (r *Reader) withReturns(settle []broker.Settlement) []broker.Settlement {
+func (r *Reader) withReturns(settle []model.Settlement) []model.Settlement {
 	if len(r.returns) == 0 && len(r.aside) == 0 {
 		return settle
 	}
 	all := append(slices.Clone(settle), r.aside...)
 	r.aside = nil
 	for _, u := range r.returns {
-		all = append(all, broker.Settlement{Unit: u, Verdict: broker.VerdictRelease})
+		all = append(all, model.Settlement{Unit: u, Verdict: model.VerdictRelease})
 		for _, follower := range u.Following {
-			all = append(all, broker.Settlement{Unit: follower, Verdict: broker.VerdictRelease})
+			all = append(all, model.Settlement{Unit: follower, Verdict: model.VerdictRelease})
 		}
 	}
 	r.returns = nil

@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
-var _ broker.OutageReader = (*Reader)(nil)
+var _ model.OutageReader = (*Reader)(nil)
 
 // backoffsPerCall bounds the script end_backoffs.
 const backoffsPerCall = 256
 
-// FairKey implements broker.OutageReader.
-func (r *Reader) FairKey(ctx context.Context, u *broker.Unit) string {
+// FairKey implements model.OutageReader.
+func (r *Reader) FairKey(ctx context.Context, u *model.Unit) string {
 	_ = r.readers.dir.Fresh(ctx) // the last known setting will do
 	e, _ := r.readers.dir.Now().Queue(r.entity)
 	property := e.Settings.Fairness.Key
@@ -21,15 +22,15 @@ func (r *Reader) FairKey(ctx context.Context, u *broker.Unit) string {
 		return ""
 	}
 	value := u.Messages[0].Properties[property]
-	if len(value) > broker.MaxFairKeySize {
+	if len(value) > model.MaxFairKeySize {
 		hash := "~" + broker.DeriveUID(property, value)
-		value = value[:broker.MaxFairKeySize-len(hash)] + hash
+		value = value[:model.MaxFairKeySize-len(hash)] + hash
 	}
 	return property + "=" + value
 }
 
-// EndBackoffs implements broker.OutageReader.
-func (r *Reader) EndBackoffs(ctx context.Context, units []broker.Backoff) error {
+// EndBackoffs implements model.OutageReader.
+func (r *Reader) EndBackoffs(ctx context.Context, units []model.Backoff) error {
 	conn := r.readers.conn
 	for page := range slices.Chunk(units, backoffsPerCall) {
 		args := []any{conn.Now()}

@@ -6,6 +6,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // readEndpoints parses the endpoints in a turn's reply, and reports whether any was not cached yet, in which case more may follow.
@@ -26,7 +27,7 @@ func (r *Reader) readEndpoints(c *Cursor) (news bool) {
 
 // fillDialogs adds the fields that dialog entries do not carry: services, contract and priority. If the reply had no endpoints (because the
 // previous one had no new ones), it fetches them within a fraction of the lease, and the next reply includes them again.
-func (r *Reader) fillDialogs(ctx context.Context, units []*broker.Unit) error {
+func (r *Reader) fillDialogs(ctx context.Context, units []*model.Unit) error {
 	var handles []string
 	var lacking []*broker.Message
 	for _, u := range units {

@@ -7,11 +7,12 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // recall receives the deferred messages that opt names by their numbers, all or none. After a lost reply it releases what that call
 // delivered, and retries.
-func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker.ReceiveOptions) ([]broker.Delivery, error) {
+func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *model.ReceiveOptions) ([]model.Delivery, error) {
 	var numbers []int64
 	for _, n := range opt.Numbers {
 		if !slices.Contains(numbers, n) {
@@ -38,7 +39,7 @@ func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *broker
 		for i := range d {
 			m := &d[i].Unit.Messages[0]
 			m.WaitingSince = time.Time{} // it has waited for its receiver's choice, and not for a worker
-			if err := broker.CheckMessageID(ctx, path, m.SequenceNumber, m.MessageID); err != nil {
+			if err := model.CheckMessageID(ctx, path, m.SequenceNumber, m.MessageID); err != nil {
 				_ = rc.giveBackTokens(ctx, prefix, opt.Lock, tokens) // if this fails too, the locks expire
 				return nil, err
 			}

@@ -15,6 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/model"
 	"parley/internal/model/workernote"
 )
 
@@ -39,19 +40,19 @@ func NewReceiver(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, repli
 // maxTokens is how many messages one call of a script delivers or settles, so that none holds the server for long.
 const maxTokens = 256
 
-// Receive implements broker.Receiver.
-func (rc *Receiver) Receive(ctx context.Context, path string, opt broker.ReceiveOptions) ([]broker.Delivery, error) {
+// Receive implements model.Receiver.
+func (rc *Receiver) Receive(ctx context.Context, path string, opt model.ReceiveOptions) ([]model.Delivery, error) {
 	return rc.receive(ctx, path, wanted{ReceiveOptions: opt})
 }
 
 // wanted is what one receive asks for.
 type wanted struct {
-	broker.ReceiveOptions
+	model.ReceiveOptions
 	workflows     bool
 	promotedUntil int64 // see ReceiveLayout
 }
 
-func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]broker.Delivery, error) {
+func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]model.Delivery, error) {
 	prefix, queue := rc.conn.Keys().PathPrefix(path)
 	entry := rc.dir.Readable
 	if record.IsSubQueue(prefix) {
@@ -83,7 +84,7 @@ func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]bro
 	if err != nil {
 		return nil, err
 	}
-	receive := func() ([]broker.Delivery, error) { return rc.promoteAndReceive(ctx, prefix, path, group, opt) }
+	receive := func() ([]model.Delivery, error) { return rc.promoteAndReceive(ctx, prefix, path, group, opt) }
 	if opt.Wait <= 0 {
 		return receive()
 	}
@@ -94,7 +95,7 @@ func (rc *Receiver) receive(ctx context.Context, path string, opt wanted) ([]bro
 }
 
 // wantSession validates a receive's session options, and limits a receive of a named session to one group.
-func wantSession(path string, required bool, opt *broker.ReceiveOptions) error {
+func wantSession(path string, required bool, opt *model.ReceiveOptions) error {
 	sub := broker.ParsePath(path).Sub != broker.SubNone
 	switch wants := opt.Session != "" || opt.NextSession; {
 	case wants && sub:
@@ -110,7 +111,7 @@ func wantSession(path string, required bool, opt *broker.ReceiveOptions) error {
 }
 
 // receiveGroup finds the lock name that a receive by conversation or group is for; unknown ones are errors (RC-5).
-func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt *broker.ReceiveOptions) (string, error) {
+func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt *model.ReceiveOptions) (string, error) {
 	if opt.Conversation != "" {
 		q, err := rc.dir.QueueOfHandle(ctx, opt.Conversation)
 		if err != nil {
@@ -143,7 +144,7 @@ func (rc *Receiver) receiveGroup(ctx context.Context, queue, prefix string, opt 
 }
 
 // promoteAndReceive promotes due messages, and receives. It never reports a queue as empty without a promotion.
-func (rc *Receiver) promoteAndReceive(ctx context.Context, prefix, path, group string, opt wanted) ([]broker.Delivery, error) {
+func (rc *Receiver) promoteAndReceive(ctx context.Context, prefix, path, group string, opt wanted) ([]model.Delivery, error) {
 	if opt.promotedUntil = rc.backlogs.promotedUntil(prefix); opt.promotedUntil != 0 {
 		if err := rc.promoter.PromoteTopic(ctx, prefix); err != nil {
 			return nil, err
@@ -162,8 +163,8 @@ func (rc *Receiver) promoteAndReceive(ctx context.Context, prefix, path, group s
 
 // receiveMany receives the available messages in calls of bounded size. If a later call fails, it returns the messages so far
 // without an error. Redis's memory does not limit what compressed bodies expand to, so it also stops at record.MaxExpandedBytes.
-func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string, opt wanted) ([]broker.Delivery, error) {
-	var out []broker.Delivery
+func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string, opt wanted) ([]model.Delivery, error) {
+	var out []model.Delivery
 	groups, messages := opt.Max, max(opt.Max, opt.Top)
 	expanded := 0
 	measuring := func(m *broker.Message, ref, head string, body []byte) bool {
@@ -193,7 +194,7 @@ func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string,
 }
 
 // countGroups counts the distinct groups and the plain messages in d.
-func countGroups(d []broker.Delivery) int {
+func countGroups(d []model.Delivery) int {
 	n, seen := 0, map[string]bool{}
 	for i := range d {
 		if g := d[i].Unit.Group; g == "" || !seen[g] {
@@ -206,7 +207,7 @@ func countGroups(d []broker.Delivery) int {
 
 // receiveOnce receives up to n messages from up to groups groups, and reports whether more may be waiting. If the reply is lost or cannot be
 // decoded, everything is released uncounted.
-func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, messages decode, opt wanted) ([]broker.Delivery, broker.TurnReply, error) {
+func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string, n, groups int, messages decode, opt wanted) ([]model.Delivery, model.TurnReply, error) {
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)), Workflows: opt.workflows, PromotedUntil: opt.promotedUntil,
@@ -228,40 +229,40 @@ func (q *Request) tokens(n int) []string {
 }
 
 // deliveries parses v, a script's reply to q, into the deliveries under tokens and the rest of the reply.
-func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]broker.Delivery, broker.TurnReply, error) {
+func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]model.Delivery, model.TurnReply, error) {
 	if server.Infrastructure(err) {
 		if err := rc.giveBackTokens(ctx, prefix, lock, tokens); err != nil {
-			return nil, broker.TurnReply{}, rc.conn.Fault("receive from "+path, err)
+			return nil, model.TurnReply{}, rc.conn.Fault("receive from "+path, err)
 		}
-		return nil, broker.TurnReply{Again: true}, ctx.Err()
+		return nil, model.TurnReply{Again: true}, ctx.Err()
 	}
 	if err != nil {
-		return nil, broker.TurnReply{}, rc.conn.Fault("receive from "+path, err)
+		return nil, model.TurnReply{}, rc.conn.Fault("receive from "+path, err)
 	}
 	t, ok := readTurn(v, messages, true)
 	if err := nothingFrom(path, t.refusal); err != nil {
-		return nil, broker.TurnReply{}, err
+		return nil, model.TurnReply{}, err
 	}
 	r := rc.readers.newReader(prefix, path, lock)
-	var rep broker.TurnReply
+	var rep model.TurnReply
 	if err = corruptTurn(path); ok && t.refusal == "" {
 		rep, err = r.received(ctx, q, t)
 	}
 	if err != nil { // the caller never saw these deliveries
 		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // if this fails too, the locks expire
-		return nil, broker.TurnReply{}, err
+		return nil, model.TurnReply{}, err
 	}
 	r.process = workernote.Process(ctx)
-	r.screenSuspects(ctx, t, &rep, func(u *broker.Unit) string { return record.TokenReader(tokens[u.Slot]) })
+	r.screenSuspects(ctx, t, &rep, func(u *model.Unit) string { return record.TokenReader(tokens[u.Slot]) })
 	if len(r.aside) > 0 {
 		if err := rc.settleAside(ctx, prefix, tokens, r.aside); err != nil {
 			_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // as above
-			return nil, broker.TurnReply{}, rc.conn.Fault("receive from "+path, err)
+			return nil, model.TurnReply{}, rc.conn.Fault("receive from "+path, err)
 		}
 	}
-	out, now := make([]broker.Delivery, len(rep.Units)), time.Now()
+	out, now := make([]model.Delivery, len(rep.Units)), time.Now()
 	for i, u := range rep.Units {
-		out[i] = broker.Delivery{Token: tokens[u.Slot], LockedUntil: rep.Now.Add(lock), Unit: u, ReceivedAt: now}
+		out[i] = model.Delivery{Token: tokens[u.Slot], LockedUntil: rep.Now.Add(lock), Unit: u, ReceivedAt: now}
 	}
 	return out, rep, nil
 }
@@ -288,10 +289,10 @@ func nothingFrom(path, word string) error {
 }
 
 // received processes the receive script's reply, or returns why its messages cannot be delivered.
-func (r *Reader) received(ctx context.Context, q *Request, t *turnReply) (broker.TurnReply, error) {
+func (r *Reader) received(ctx context.Context, q *Request, t *turnReply) (model.TurnReply, error) {
 	for _, h := range t.units {
 		if h.unit.Slot < 0 || h.unit.Slot >= len(q.Free) {
-			return broker.TurnReply{}, broker.ErrCorrupt.With("the reply of a receive from %q", r.queue)
+			return model.TurnReply{}, broker.ErrCorrupt.With("the reply of a receive from %q", r.queue)
 		}
 	}
 	rep, err := r.accept(q, t)
@@ -311,9 +312,9 @@ func (rc *Receiver) giveBackTokens(ctx context.Context, prefix string, lock time
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), server.CallTimeout)
 	defer cancel()
-	all, names := make([]broker.TokenSettlement, len(tokens)), make([]string, len(tokens))
+	all, names := make([]model.TokenSettlement, len(tokens)), make([]string, len(tokens))
 	for i := range all {
-		all[i] = broker.TokenSettlement{Token: tokens[i], Settlement: broker.Settlement{Verdict: broker.VerdictRelease}}
+		all[i] = model.TokenSettlement{Token: tokens[i], Settlement: model.Settlement{Verdict: model.VerdictRelease}}
 		names[i] = record.TokenReader(tokens[i])
 	}
 	_, err := rc.settleTokens(ctx, anyServer, prefix, "", all)
@@ -323,7 +324,7 @@ func (rc *Receiver) giveBackTokens(ctx context.Context, prefix string, lock time
 	return err
 }
 
-// Renew implements broker.Receiver.
+// Renew implements model.Receiver.
 func (rc *Receiver) Renew(ctx context.Context, path, token string) (time.Time, error) {
 	prefix, queue := rc.conn.Keys().PathPrefix(path)
 	e, err := rc.dir.QueueEntry(ctx, queue)
@@ -331,7 +332,7 @@ func (rc *Receiver) Renew(ctx context.Context, path, token string) (time.Time, e
 		return time.Time{}, err
 	}
 	v, err := rc.conn.Repeat(ctx, "renew", prefix+"meta", rc.conn.Now(), record.TokenReader(token), e.Settings.LockDuration.Milliseconds(), "",
-		broker.MaxCancelledLock.Milliseconds())
+		model.MaxCancelledLock.Milliseconds())
 	if err != nil {
 		return time.Time{}, rc.conn.Fault("renew", err)
 	}

@@ -11,11 +11,12 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // resume re-registers the reader under a new name after a call with an unknown outcome. It returns which units the reader still holds, and
 // the result codes of those that the call settled other than by a plain commit. It retries until the lease has expired.
-func (r *Reader) resume(ctx context.Context, settle []broker.Settlement) (map[uint64]bool, map[int]string, error) {
+func (r *Reader) resume(ctx context.Context, settle []model.Settlement) (map[uint64]bool, map[int]string, error) {
 	settling := map[uint64]bool{}
 	for i := range settle {
 		settling[settle[i].Unit.ID] = true
@@ -77,7 +78,7 @@ func (r *Reader) resumed(next string, ids []uint64, ans []string) (map[uint64]bo
 	return still, codes, nil
 }
 
-func joinRefs(u *broker.Unit) string {
+func joinRefs(u *model.Unit) string {
 	if len(u.Messages) == 1 {
 		return u.Messages[0].Ref
 	}

@@ -3,7 +3,7 @@ package turn
 import (
 	"slices"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // runsPause is for how many turns a reader asks for no runs after it has released one because of a message that cannot be decoded. By then that
@@ -11,7 +11,7 @@ import (
 const runsPause = 64
 
 // askForRuns has the script take TOP as the length of a run (lazy/runs.lua), if req allows runs.
-func (h *holdings) askForRuns(q *Request, req *broker.TurnRequest) {
+func (h *holdings) askForRuns(q *Request, req *model.TurnRequest) {
 	switch {
 	case h.runsPaused > 0:
 		h.runsPaused--
@@ -34,12 +34,12 @@ func splitRuns(sent []*held) []*held {
 		all = append(all, head)
 		followers := make([]struct {
 			held
-			unit broker.Unit
+			unit model.Unit
 		}, len(rest.Messages))
-		head.unit.Following = make([]*broker.Unit, len(followers))
+		head.unit.Following = make([]*model.Unit, len(followers))
 		for k := range followers {
 			f := &followers[k]
-			f.unit = broker.Unit{Slot: rest.Slot, Group: rest.Group, Messages: rest.Messages[k : k+1 : k+1]}
+			f.unit = model.Unit{Slot: rest.Slot, Group: rest.Group, Messages: rest.Messages[k : k+1 : k+1]}
 			f.held = held{unit: &f.unit, follows: true, size: rest.Messages[k].Size()}
 			head.unit.Following[k], all = &f.unit, append(all, &f.held)
 		}
@@ -48,9 +48,9 @@ func splitRuns(sent []*held) []*held {
 }
 
 // releaseBrokenRuns takes the runs with a message that cannot be decoded out of units, and has the next call release them.
-func (h *holdings) releaseBrokenRuns(units []*broker.Unit, broken map[string]bool) []*broker.Unit {
-	isBroken := func(u *broker.Unit) bool { return broken[u.Messages[0].Ref] }
-	return slices.DeleteFunc(units, func(u *broker.Unit) bool {
+func (h *holdings) releaseBrokenRuns(units []*model.Unit, broken map[string]bool) []*model.Unit {
+	isBroken := func(u *model.Unit) bool { return broken[u.Messages[0].Ref] }
+	return slices.DeleteFunc(units, func(u *model.Unit) bool {
 		if len(u.Following) == 0 || !isBroken(u) && !slices.ContainsFunc(u.Following, isBroken) {
 			return false
 		}
@@ -60,12 +60,12 @@ func (h *holdings) releaseBrokenRuns(units []*broker.Unit, broken map[string]boo
 }
 
 // sameRun reports whether settle[i] follows the settlement before it in a run.
-func sameRun(settle []broker.Settlement, i int) bool {
+func sameRun(settle []model.Settlement, i int) bool {
 	return i > 0 && settle[i].Unit != nil && settle[i-1].Unit != nil && settle[i].Unit.Group != "" && settle[i].Unit.Group == settle[i-1].Unit.Group
 }
 
 // joinsPrevious reports whether the script gets settle[i] as part of the unit before it: nothing can reject one such commit and not the other.
-func joinsPrevious(settle []broker.Settlement, i int) bool {
-	bare := func(s *broker.Settlement) bool { return s.Verdict == broker.VerdictCommit && len(s.Effects) == 0 }
+func joinsPrevious(settle []model.Settlement, i int) bool {
+	bare := func(s *model.Settlement) bool { return s.Verdict == model.VerdictCommit && len(s.Effects) == 0 }
 	return sameRun(settle, i) && bare(&settle[i]) && bare(&settle[i-1])
 }

@@ -3,7 +3,7 @@ package turn
 import (
 	"time"
 
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // A reader keeps a group from one unit to the next until it reaches one of these limits. Then the group competes with the others.
@@ -29,7 +29,7 @@ func (s *streak) endIfDue(now time.Time) bool {
 }
 
 // continueStreaks gives each delivered unit of a group the streak of the settled unit before it, or a new one.
-func (h *holdings) continueStreaks(settle []broker.Settlement, delivered []*held, now time.Time) {
+func (h *holdings) continueStreaks(settle []model.Settlement, delivered []*held, now time.Time) {
 	defer clear(h.streaks)
 	for i := range settle {
 		u := settle[i].Unit

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // A process runs a limited number of suspects of a crash, over all its queues. Other messages run as usual. See lazy/suspects.lua and suspect_claim.lua.
@@ -57,7 +57,7 @@ func (c claim) isForSameMessage(other claim) bool {
 }
 
 // screenSuspects sets aside the units of rep that the reader's process may not run now. holder returns how the name of a unit's holder begins.
-func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.TurnReply, holder func(*broker.Unit) string) {
+func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *model.TurnReply, holder func(*model.Unit) string) {
 	if r.process == "" || !slices.ContainsFunc(t.units, func(h *held) bool { return h.isSuspect }) {
 		return
 	}
@@ -69,14 +69,14 @@ func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.T
 	}
 	admittedRefs, _ := r.admitSuspects(ctx, wanted) // after an error they wait, and ask again
 	waitingGroups := map[string]bool{}              // lock tokens can hold several messages of a group, and none may overtake
-	rep.Units = slices.DeleteFunc(rep.Units, func(u *broker.Unit) bool {
+	rep.Units = slices.DeleteFunc(rep.Units, func(u *model.Unit) bool {
 		mayRun := !r.held[u.ID].isSuspect || admittedRefs[u.Messages[0].Ref]
 		if mayRun && !waitingGroups[u.Group] {
 			return false
 		}
 		waitingGroups[u.Group] = u.Group != ""
 		pause := suspectPause + time.Duration(len(u.Messages[0].Body))*suspectPausePerByte
-		r.aside = append(r.aside, broker.Settlement{Unit: u, Verdict: broker.VerdictRelease, Refund: true, Reason: suspectWaits, Pause: pause})
+		r.aside = append(r.aside, model.Settlement{Unit: u, Verdict: model.VerdictRelease, Refund: true, Reason: suspectWaits, Pause: pause})
 		rep.Again = true
 		return true
 	})
@@ -84,15 +84,15 @@ func (r *Reader) screenSuspects(ctx context.Context, t *turnReply, rep *broker.T
 
 // returnWaitingSuspects releases what screenSuspects set aside before the units of rep start. If one of those killed the process first,
 // a message that never ran would be counted (G9). After a failure the reader has lost its units, and its next turn says why.
-func (r *Reader) returnWaitingSuspects(ctx context.Context, rep *broker.TurnReply) {
-	if slices.ContainsFunc(r.aside, func(s broker.Settlement) bool { return s.Reason == suspectWaits }) {
+func (r *Reader) returnWaitingSuspects(ctx context.Context, rep *model.TurnReply) {
+	if slices.ContainsFunc(r.aside, func(s model.Settlement) bool { return s.Reason == suspectWaits }) {
 		r.returnAside(ctx, rep)
 	}
 }
 
 // returnAside settles the units that were set aside, in a call of its own.
-func (r *Reader) returnAside(ctx context.Context, rep *broker.TurnReply) {
-	if _, err := r.turn(ctx, broker.TurnRequest{}); err != nil {
+func (r *Reader) returnAside(ctx context.Context, rep *model.TurnReply) {
+	if _, err := r.turn(ctx, model.TurnRequest{}); err != nil {
 		r.unreported, rep.Units = err, nil
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // Request is one call that settles messages, delivers others, or both. Readers use the turn and plain scripts; lock tokens use
@@ -33,7 +34,7 @@ type Request struct {
 	gaps             []gap // before those messages
 
 	Group, Conversation string // to receive from; "" is any
-	IsPrefetch          bool   // see broker.ReceiveOptions
+	IsPrefetch          bool   // see model.ReceiveOptions
 	ScreensSuspects     bool   // see suspects.go
 	Workflows           bool   // the receiver runs workflows
 	PromotedUntil       int64  // see ReceiveLayout
@@ -41,7 +42,7 @@ type Request struct {
 	Direct, WithState, WithEndpoints, ByRange bool
 	Runs, Followers, OtherLanes               bool
 
-	settle                                             []broker.Settlement
+	settle                                             []model.Settlement
 	Plain, Refs, Groups, GroupSizes, Dc, Att, Sys, Hot []any // see TurnLayout
 	Others                                             []any // units that do not commit, or tokens
 	Bytes                                              int
@@ -55,7 +56,7 @@ type Request struct {
 
 // eachUnit calls f(n, i) for each settlement i, in the order in which the script turn numbers their units n from 1: plain commits,
 // commits of groups, then the others. Commits of a run that have no effects share a number. A batch that commits takes a number for each message, and has the first.
-func eachUnit(settle []broker.Settlement, f func(n, i int)) {
+func eachUnit(settle []model.Settlement, f func(n, i int)) {
 	n := 0
 	for pass := range 3 {
 		for i := range settle {
@@ -72,9 +73,9 @@ func eachUnit(settle []broker.Settlement, f func(n, i int)) {
 	}
 }
 
-func passOf(s *broker.Settlement) int {
+func passOf(s *model.Settlement) int {
 	switch {
-	case s.Verdict != broker.VerdictCommit:
+	case s.Verdict != model.VerdictCommit:
 		return 2
 	case s.Unit.Group != "":
 		return 1
@@ -83,7 +84,7 @@ func passOf(s *broker.Settlement) int {
 }
 
 // offer sets q.Free to req's free slots, except those that an uncertain unit occupies exclusively.
-func (q *Request) offer(req *broker.TurnRequest, closed map[int]bool) {
+func (q *Request) offer(req *model.TurnRequest, closed map[int]bool) {
 	q.Free, q.Empty = make([]any, 0, len(req.Free)), req.Empty
 	for i, s := range req.Free {
 		if closed[s] {
@@ -114,7 +115,7 @@ func (q *Request) sized(vector []any, perUnit int) []any {
 }
 
 // commit adds a unit that commits. hot means that the reader has kept its group long enough and must release it.
-func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
+func (q *Request) commit(u *model.Unit, h *held, hot bool) {
 	grouped := u.Group != ""
 	q.Bytes += h.size
 	q.gaps = append(q.gaps, h.gaps...)
@@ -131,7 +132,7 @@ func (q *Request) commit(u *broker.Unit, h *held, hot bool) {
 }
 
 // noteVersion adds who ran the commit of unit number n, if the script may store that: in a job, a dead letter or a rejected attempt.
-func (q *Request) noteVersion(n int, s *broker.Settlement) {
+func (q *Request) noteVersion(n int, s *model.Settlement) {
 	isJob := len(s.Unit.Messages) > 0 && s.Unit.Messages[0].IsJob()
 	if len(s.Effects) == 0 && !isJob {
 		return
@@ -146,7 +147,7 @@ func (q *Request) noteVersion(n int, s *broker.Settlement) {
 }
 
 // join adds a unit that commits as part of the one added before it.
-func (q *Request) join(u *broker.Unit, h *held) {
+func (q *Request) join(u *model.Unit, h *held) {
 	q.Bytes += h.size
 	last := len(q.GroupSizes) - 1
 	q.GroupSizes[last] = q.GroupSizes[last].(int) + len(u.Messages)
@@ -178,7 +179,7 @@ func (q *Request) consume(m *broker.Message, atts, grouped bool) {
 }
 
 // other adds a unit that does not commit. aside means that its messages are undecodable.
-func (q *Request) other(s *broker.Settlement, aside bool) {
+func (q *Request) other(s *model.Settlement, aside bool) {
 	v := verdictOf(s, record.ClientOf(q.Reader))
 	if aside && v.kind == "D" {
 		v.kind = "M"
@@ -191,14 +192,14 @@ func (q *Request) other(s *broker.Settlement, aside bool) {
 }
 
 // token adds the settlement of a lock token.
-func (q *Request) token(s *broker.TokenSettlement) {
+func (q *Request) token(s *model.TokenSettlement) {
 	v := verdictOf(&s.Settlement, q.Client)
 	q.Others = v.append(append(q.Others, record.TokenReader(s.Token), v.kind))
 }
 
 // addEffects adds the effects of unit number n, if it commits.
-func (q *Request) addEffects(ctx context.Context, encoder *effect.Encoder, n int, queue string, s *broker.Settlement) error {
-	if s.Verdict != broker.VerdictCommit || len(s.Effects) == 0 {
+func (q *Request) addEffects(ctx context.Context, encoder *effect.Encoder, n int, queue string, s *model.Settlement) error {
+	if s.Verdict != model.VerdictCommit || len(s.Effects) == 0 {
 		return nil
 	}
 	if s.Trial {
@@ -261,25 +262,25 @@ type verdict struct {
 }
 
 // verdictOf converts client's settlement s to a verdict.
-func verdictOf(s *broker.Settlement, client string) verdict {
+func verdictOf(s *model.Settlement, client string) verdict {
 	v := verdict{kind: "C", pause: -1, random: "0", last: s.FailReason, reason: s.Reason, describe: s.Description}
 	if s.FailText != "" {
 		v.last += ": " + s.FailText
 	}
 	switch s.Verdict {
-	case broker.VerdictDeadLetter:
+	case model.VerdictDeadLetter:
 		v.kind, v.by = "D", "|"+record.AttemptBy(client, s.Ran)
-	case broker.VerdictRelease:
+	case model.VerdictRelease:
 		v.kind, v.describe = "G", uncountedFlags(s)
 		if s.JobCancelled {
 			v.kind = "K"
 		}
-		if s.Reason == suspectWaits || s.Reason == broker.PropertyRedisFull {
+		if s.Reason == suspectWaits || s.Reason == model.PropertyRedisFull {
 			v.pause, v.random = s.Pause.Milliseconds(), strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
 		}
-	case broker.VerdictDefer:
+	case model.VerdictDefer:
 		v.kind = "F"
-	case broker.VerdictPostpone:
+	case model.VerdictPostpone:
 		v.kind, v.by = "P", "|"+record.AttemptBy(client, s.Ran)
 		if s.Unit != nil || s.Pause > 0 {
 			v.pause = s.PostponePause(rand.Float64()).Milliseconds()
@@ -287,7 +288,7 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 			v.random = strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
 		}
 		v.reason, v.describe = strconv.FormatInt(postponementLimit(s), 10), uncountedFlags(s)
-	case broker.VerdictRollback:
+	case model.VerdictRollback:
 		v.by = "|" + record.AttemptBy(client, s.Ran)
 		v.kind, v.random = "R", strconv.FormatFloat(rand.Float64(), 'f', 4, 64)
 		if s.Trial || s.HasOwnLimit {
@@ -307,12 +308,12 @@ func verdictOf(s *broker.Settlement, client string) verdict {
 	return v
 }
 
-func changesProperties(s *broker.Settlement) bool {
-	return (s.Verdict == broker.VerdictRollback || s.Verdict == broker.VerdictDeadLetter) && len(s.Properties)+len(s.Removed) > 0
+func changesProperties(s *model.Settlement) bool {
+	return (s.Verdict == model.VerdictRollback || s.Verdict == model.VerdictDeadLetter) && len(s.Properties)+len(s.Removed) > 0
 }
 
 // uncountedFlags returns the flags that are passed in the description's position for a postponed or released unit.
-func uncountedFlags(s *broker.Settlement) string {
+func uncountedFlags(s *model.Settlement) string {
 	switch {
 	case s.Refund:
 		return "refund"
@@ -325,14 +326,14 @@ func uncountedFlags(s *broker.Settlement) string {
 }
 
 // postponementLimit is after how many ms of postponements the message of s becomes a dead letter, or 0 for never.
-func postponementLimit(s *broker.Settlement) int64 {
+func postponementLimit(s *model.Settlement) int64 {
 	switch {
 	case s.Trial:
 		return 0
 	case s.MaxPostponement > 0:
 		return max(s.MaxPostponement.Milliseconds(), 1)
 	}
-	return broker.DefaultMaxPostponement.Milliseconds()
+	return model.DefaultMaxPostponement.Milliseconds()
 }
 
 // append adds all but the kind.

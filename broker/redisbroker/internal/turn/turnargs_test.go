@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // BenchmarkTurn is what a turn costs besides the server: it settles what the one before handed out.
@@ -22,8 +23,8 @@ func BenchmarkTurn(b *testing.B) {
 				for range n {
 					answer = append(answer, kind.group+"|3|||1000000|S|m9||", "a\nb")
 				}
-				req := &broker.TurnRequest{Free: []int{5}, Empty: 1, Top: 1}
-				var settle []broker.Settlement
+				req := &model.TurnRequest{Free: []int{5}, Empty: 1, Top: 1}
+				var settle []model.Settlement
 				b.ReportAllocs()
 				for b.Loop() {
 					q := r.request(req, settle)
@@ -36,7 +37,7 @@ func BenchmarkTurn(b *testing.B) {
 					}
 					settle = settle[:0]
 					for _, u := range rep.Units {
-						settle = append(settle, broker.Settlement{Unit: u})
+						settle = append(settle, model.Settlement{Unit: u})
 					}
 				}
 			})

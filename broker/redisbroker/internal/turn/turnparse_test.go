@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // unconnected is a client that has no server.
@@ -20,27 +21,27 @@ func unconnected() *conn.Client {
 
 // reading returns a reader as it stands between two turns: it settles a plain unit and one of a group.
 func reading() (*Reader, *Request) {
-	r := (&Readers{conn: unconnected(), dir: catalog.NewDirectory(nil, nil)}).newReader("{ns/q}:", "q", broker.DefaultLease)
+	r := (&Readers{conn: unconnected(), dir: catalog.NewDirectory(nil, nil)}).newReader("{ns/q}:", "q", model.DefaultLease)
 	r.wantsEps = false
-	var settle []broker.Settlement
+	var settle []model.Settlement
 	for i, g := range []string{"", "s:x"} {
-		u := &broker.Unit{ID: uint64(i + 1), Slot: i, Group: g}
+		u := &model.Unit{ID: uint64(i + 1), Slot: i, Group: g}
 		r.held[u.ID], r.nextID = &held{unit: u}, u.ID
-		settle = append(settle, broker.Settlement{Unit: u})
+		settle = append(settle, model.Settlement{Unit: u})
 	}
 	r.held[2].streak = &streak{began: time.Now().Add(time.Hour), units: 3} // so that it cannot end by time
-	return r, r.request(&broker.TurnRequest{}, settle)
+	return r, r.request(&model.TurnRequest{}, settle)
 }
 
 // read reads a reply with one body, and takes it on. A tab stands between the parts of s.
-func read(r *Reader, q *Request, s string) (broker.TurnReply, error) {
+func read(r *Reader, q *Request, s string) (model.TurnReply, error) {
 	var list []any
 	for part := range strings.SplitSeq(s, "\t") {
 		list = append(list, part)
 	}
 	reply, ok := readTurn(append(list, "a\nb"), r.decode, false)
 	if !ok {
-		return broker.TurnReply{}, corruptTurn("q")
+		return model.TurnReply{}, corruptTurn("q")
 	}
 	return r.accept(q, reply)
 }
@@ -61,7 +62,7 @@ func TestTheReplyOfATurn(t *testing.T) {
 	if !rep.Again || rep.Alone || rep.Off || rep.Waiting != 7 || rep.Now.UnixMilli() != 1_000_000 || rep.NextDue.UnixMilli() != 1_000_500 {
 		t.Errorf("got %+v", rep)
 	}
-	if rep.Results[0].Consequence != broker.Committed || rep.Results[1].Consequence != broker.Lost || !errors.Is(rep.Results[1].Err, broker.ErrLockLost) {
+	if rep.Results[0].Consequence != model.Committed || rep.Results[1].Consequence != model.Lost || !errors.Is(rep.Results[1].Err, broker.ErrLockLost) {
 		t.Errorf("got results %+v", rep.Results)
 	}
 	if len(rep.Units) != 1 || rep.Units[0].Group != "s:x" || len(rep.Units[0].Messages) != 1 {

@@ -11,16 +11,17 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 )
 
 // ReceiveWorkflows is Receive for a worker that runs the jobs of a queue as workflows.
-func (rc *Receiver) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]broker.Delivery, error) {
-	return rc.receive(ctx, queue, wanted{ReceiveOptions: broker.ReceiveOptions{Max: most, Wait: wait}, workflows: true})
+func (rc *Receiver) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error) {
+	return rc.receive(ctx, queue, wanted{ReceiveOptions: model.ReceiveOptions{Max: most, Wait: wait}, workflows: true})
 }
 
 // Checkpoint applies effects, of which one is an EffectJournal, if the journal has not changed since d was read.
-func (rc *Receiver) Checkpoint(ctx context.Context, queue string, d broker.Delivery, effects []broker.Effect, output string, predicted bool) error {
-	journal := slices.IndexFunc(effects, func(e broker.Effect) bool { return e.Kind == broker.EffectJournal })
+func (rc *Receiver) Checkpoint(ctx context.Context, queue string, d model.Delivery, effects []model.Effect, output string, predicted bool) error {
+	journal := slices.IndexFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectJournal })
 	if journal < 0 {
 		return broker.ErrInvalid.With("a checkpoint needs a commit of the journal")
 	}

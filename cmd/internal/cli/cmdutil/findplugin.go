@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/templates"
 	"parley/internal/server/remote"
 )
@@ -52,7 +53,7 @@ func (s *Settings) PluginWithConfig(ctx context.Context, a *remote.UseCases, fil
 	if origin != nil {
 		var detail api.PluginDetail
 		if detail, err = a.Plugin(ctx, api.PluginRequest{Plugin: queue}); err == nil && detail.Values != nil {
-			f, _, err = origin.Plugin(queue, &broker.OwnValues{Plan: detail.Values.Plan, Config: detail.Values.Config})
+			f, _, err = origin.Plugin(queue, &model.OwnValues{Plan: detail.Values.Plan, Config: detail.Values.Config})
 		}
 	}
 	return &f.Plugins[i], err

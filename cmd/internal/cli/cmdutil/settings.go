@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"parley/broker"
 	"parley/client"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/registry"
 )
 
@@ -147,7 +147,7 @@ func (s *Settings) ConnectOptions(f *config.File) (opt ConnectOptions, err error
 	if opt.access, err = s.accessOf(f, opt.URL); err != nil {
 		return opt, err
 	}
-	return opt, broker.CheckNamespace(opt.Namespace)
+	return opt, model.CheckNamespace(opt.Namespace)
 }
 
 // RegistryFlags add what a command has to know to use a registry.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/templates"
 	"parley/internal/server/remote"
 )
@@ -21,7 +21,7 @@ func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f 
 	if err != nil {
 		return "", err
 	}
-	var withSecrets []broker.Deployment
+	var withSecrets []model.Deployment
 	for i := range plugins {
 		name := plugins[i].Plugin
 		if plugins[i].Template == "" && templateOf(f, name) < 0 {
@@ -35,7 +35,7 @@ func (s *Settings) UnreadableSecrets(ctx context.Context, a *remote.UseCases, f 
 			withSecrets = append(withSecrets, d)
 		}
 	}
-	ofOthers := slices.DeleteFunc(slices.Clone(withSecrets), func(d broker.Deployment) bool { return templateOf(f, d.Plugin) >= 0 })
+	ofOthers := slices.DeleteFunc(slices.Clone(withSecrets), func(d model.Deployment) bool { return templateOf(f, d.Plugin) >= 0 })
 	if unchecked := templates.Unreadable("*", nil, ofOthers); unchecked != "" { // another file may have their template
 		warn("no template of the file matches " + unchecked + ", so those were not checked; if one should, correct its name")
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -24,7 +24,7 @@ func (r *resubmission) moveMatches(cmd *cobra.Command, c *cmdutil.Link, path str
 	var seqs []int64
 	ids := map[int64]string{}
 	skipped, err := c.Admin.EachDeadLetter(cmd.Context(), api.DeadLettersRequest{Path: path, Filter: r.choice.Filter}, func(m api.Message) bool {
-		if m.Stored.Dead == nil || m.Stored.Dead.Reason != broker.ReasonEdited {
+		if m.Stored.Dead == nil || m.Stored.Dead.Reason != model.ReasonEdited {
 			seqs, ids[m.SequenceNumber] = append(seqs, m.SequenceNumber), m.MessageID
 		}
 		return true
@@ -51,7 +51,7 @@ func (r *resubmission) moveMatches(cmd *cobra.Command, c *cmdutil.Link, path str
 			expected[seq] = ids[seq]
 		}
 		var results []api.Resubmitted
-		results, err = c.Admin.Resubmit(broker.WithMessageIDs(cmd.Context(), expected), api.ResubmitRequest{Path: path, SequenceNumbers: chunk, To: r.to, Progress: progress.Add})
+		results, err = c.Admin.Resubmit(model.WithMessageIDs(cmd.Context(), expected), api.ResubmitRequest{Path: path, SequenceNumbers: chunk, To: r.to, Progress: progress.Add})
 		for _, result := range results {
 			if t.Note(result.Err); result.Err != nil {
 				resubmitRow(r.out, p, result)

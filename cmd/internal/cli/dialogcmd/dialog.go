@@ -12,6 +12,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/text/near"
 )
 
@@ -80,7 +81,7 @@ func lifetimeOf(text string) (time.Duration, error) {
 	case "":
 		return 0, nil
 	case "forever":
-		return broker.Forever, nil
+		return model.Forever, nil
 	}
 	d, err := config.ParseDuration(text)
 	if err != nil || d <= 0 {

@@ -6,25 +6,25 @@ import (
 	"path/filepath"
 	"testing"
 
-	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 )
 
-type unusedMethods = broker.Deployments
+type unusedMethods = model.Deployments
 
 type oneDeployment struct {
 	unusedMethods
-	stored broker.Deployment
+	stored model.Deployment
 }
 
-func (o oneDeployment) Deployment(context.Context, string) (broker.Deployment, error) {
+func (o oneDeployment) Deployment(context.Context, string) (model.Deployment, error) {
 	return o.stored, nil
 }
 
 func TestApplyWarnsOnlyOfAnEarlierSource(t *testing.T) {
 	earlier, current := deploy.Digest([]byte("earlier")), deploy.Digest([]byte("current"))
-	store := oneDeployment{stored: broker.Deployment{Revision: 1, Digest: current, Source: current, OtherSources: []string{earlier}}}
+	store := oneDeployment{stored: model.Deployment{Revision: 1, Digest: current, Source: current, OtherSources: []string{earlier}}}
 	for code, want := range map[string]bool{"earlier": true, "current": false, "new": false} {
 		source := filepath.Join(t.TempDir(), "shop.wasm")
 		if err := os.WriteFile(source, []byte(code), 0o600); err != nil {

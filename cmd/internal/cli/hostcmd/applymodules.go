@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/remote"
 	"parley/internal/text/english"
@@ -20,8 +21,8 @@ func checkStoredModules(ctx context.Context, cases *remote.UseCases, f *config.F
 	if err != nil {
 		return err
 	}
-	if losses := broker.DescribeLostModules(references); losses != "" {
-		return cmdutil.Usagef("%s: %s", losses, broker.LostModuleRemedy)
+	if losses := model.DescribeLostModules(references); losses != "" {
+		return cmdutil.Usagef("%s: %s", losses, model.LostModuleRemedy)
 	}
 	if !f.Host.RequireSignature {
 		return nil
@@ -36,7 +37,7 @@ func checkStoredModules(ctx context.Context, cases *remote.UseCases, f *config.F
 		case err != nil:
 			return err
 		case !isTrusted:
-			untrusted = append(untrusted, r.Plugin+" "+broker.ShortDigest(r.Digest))
+			untrusted = append(untrusted, r.Plugin+" "+model.ShortDigest(r.Digest))
 		}
 	}
 	if len(untrusted) == 0 {
@@ -46,7 +47,7 @@ func checkStoredModules(ctx context.Context, cases *remote.UseCases, f *config.F
 		english.Plural(len(untrusted), "version"), strings.Join(untrusted, ", "))
 }
 
-func hasTrustedSignature(ctx context.Context, cases *remote.UseCases, f *config.File, r broker.ModuleReference) (bool, error) {
+func hasTrustedSignature(ctx context.Context, cases *remote.UseCases, f *config.File, r model.ModuleReference) (bool, error) {
 	if len(r.Signatures) == 0 {
 		return false, nil
 	}

@@ -3,11 +3,11 @@ package hostcmd
 import (
 	"context"
 
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/remote"
 )
 
-type otherMethods = broker.Deployments
+type otherMethods = model.Deployments
 
 // deployments has the three methods that deploy.RestoreSources and WithoutReplacedSources call.
 type deployments struct {
@@ -15,7 +15,7 @@ type deployments struct {
 	cases *remote.UseCases
 }
 
-func (d deployments) Deployment(ctx context.Context, plugin string) (broker.Deployment, error) {
+func (d deployments) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	return d.cases.Deployment(ctx, plugin)
 }
 
@@ -23,6 +23,6 @@ func (d deployments) StoreModule(ctx context.Context, code []byte) (string, erro
 	return d.cases.StoreModule(ctx, code)
 }
 
-func (d deployments) ChangeDeployment(ctx context.Context, was, to broker.Deployment) (broker.Deployment, error) {
+func (d deployments) ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error) {
 	return d.cases.ChangeDeployment(ctx, was, to)
 }

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/devstore"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 )
 
@@ -131,7 +131,7 @@ func (d *developer) firstConfig(args []string) (*config.File, error) {
 		return nil, cmdutil.Usagef("%s contains no plugin: create one with parley init or parley plugin new NAME, or run a config file with -f FILE", dir)
 	}
 	name := filepath.Base(dir)
-	if err := broker.CheckQueueName(name); err != nil {
+	if err := model.CheckQueueName(name); err != nil {
 		return nil, cmdutil.Usagef("the folder name %s is not a valid queue name: %v; rename the folder, or name the queue in a config file and use -f", dir, err)
 	}
 	d.folder = dir

@@ -18,6 +18,7 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/pluginbuild"
 )
@@ -251,7 +252,7 @@ type unbuilt struct{}
 
 // Run implements host.Runner.
 func (unbuilt) Run(_ context.Context, inv *host.Invocation) host.Result {
-	return host.Result{Settlement: broker.Settlement{Unit: inv.Unit, Verdict: broker.VerdictRelease}}
+	return host.Result{Settlement: model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}}
 }
 
 // Digest implements host.Runner.

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/model/pending"
 )
 
@@ -86,7 +86,7 @@ func (d *developer) awaitFirstSweep(ctx context.Context) {
 		reports, _ := d.client.Broker().Databases(ctx)
 		isAwaited = len(reports) < len(d.databases.URLs()) // each sweep ends with one, and before the first the fence may have yet to rise
 		for _, hold := range holds {
-			isDown := slices.ContainsFunc(reports, func(r broker.DatabaseReport) bool { return r.Name == hold.Database && r.Error != "" })
+			isDown := slices.ContainsFunc(reports, func(r model.DatabaseReport) bool { return r.Name == hold.Database && r.Error != "" })
 			isAwaited = isAwaited || hold.IsRaised && !isDown
 		}
 	}

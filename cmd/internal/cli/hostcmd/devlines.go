@@ -13,6 +13,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/text/english"
 	"parley/tracing"
 )
@@ -166,7 +167,7 @@ func (p *devPrinter) Attempt(a *host.Attempt) host.AttemptSpan {
 }
 
 // Died implements host.Observer; a host that dies takes this command with it.
-func (p *devPrinter) Died(*broker.DeadAttempt) {}
+func (p *devPrinter) Died(*model.DeadAttempt) {}
 
 // LeaseLost implements host.Observer; each attempt tells of itself.
 func (p *devPrinter) LeaseLost(string, string, int) {}
@@ -176,7 +177,7 @@ type devAttempt struct {
 	p        *devPrinter
 	line     DevJSON
 	messages int
-	ended    broker.Settlement
+	ended    model.Settlement
 	fault    error
 	lastTry  bool // of a workflow's step
 }
@@ -191,7 +192,7 @@ func (a *devAttempt) Ran(res *host.Result) {
 	for _, l := range res.Logs {
 		a.line.Logs = append(a.line.Logs, l.Text)
 	}
-	if a.ended.Verdict == broker.VerdictCommit {
+	if a.ended.Verdict == model.VerdictCommit {
 		a.line.Staged = stagedTexts(&a.ended)
 	}
 }
@@ -200,7 +201,7 @@ func (a *devAttempt) Ran(res *host.Result) {
 func (a *devAttempt) Settled(s host.Settled) {
 	a.line.Time, a.line.Outcome, a.line.Text = api.Time(a.p.now()), tracing.Outcome(s.Consequence), a.why(s)
 	outcome := devOutcomes[s.Consequence]
-	if s.Consequence == broker.RolledBack && a.lastTry {
+	if s.Consequence == model.RolledBack && a.lastTry {
 		outcome = "failed, and the step has no attempt left"
 	}
 	if s.CancelledJob(&a.ended) {
@@ -228,14 +229,14 @@ func (a *devAttempt) Settled(s host.Settled) {
 
 // devOutcomes are the consequences as people read them.
 var devOutcomes = [...]string{
-	broker.Committed:    "done",
-	broker.RolledBack:   "failed, will retry",
-	broker.DeadLettered: "dead letter",
-	broker.QueueTurned:  "failed, and the queue is OFF",
-	broker.Released:     "released",
-	broker.Refused:      "effects were rejected, will retry",
-	broker.Lost:         "timed out, will retry",
-	broker.Postponed:    "postponed, which counts only with on_unavailable: fail",
+	model.Committed:    "done",
+	model.RolledBack:   "failed, will retry",
+	model.DeadLettered: "dead letter",
+	model.QueueTurned:  "failed, and the queue is OFF",
+	model.Released:     "released",
+	model.Refused:      "effects were rejected, will retry",
+	model.Lost:         "timed out, will retry",
+	model.Postponed:    "postponed, which counts only with on_unavailable: fail",
 }
 
 // why is the reason of an attempt that did not commit.
@@ -248,7 +249,7 @@ func (a *devAttempt) why(s host.Settled) string {
 		return a.fault.Error()
 	case reason == "":
 		return ""
-	case a.ended.Verdict == broker.VerdictDeadLetter:
+	case a.ended.Verdict == model.VerdictDeadLetter:
 		text = a.ended.Description
 	}
 	return strings.TrimSuffix(reason+": "+term.FirstFrame(text), ": ")

@@ -15,6 +15,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/server/remote"
 )
@@ -95,7 +96,7 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if job.Parent != nil {
 		pairs = append(pairs, "parent", job.Parent.Queue+" "+job.Parent.ID)
 	}
-	if version := broker.ShortDigest(cmp.Or(job.Version, job.EndedBy)); version != broker.ShortDigest(native.Digest) {
+	if version := model.ShortDigest(cmp.Or(job.Version, job.EndedBy)); version != model.ShortDigest(native.Digest) {
 		pairs = append(pairs, "version", version)
 	}
 	due := ifSet(job.ScheduledTime)

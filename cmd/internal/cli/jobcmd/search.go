@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -86,7 +87,7 @@ func (g commands) list() *cobra.Command {
 			var searchedSince api.Time
 			var warned string
 			for left := limit; left > 0 && p.Err == nil; {
-				req.Max = min(left, broker.MaxJobPage)
+				req.Max = min(left, model.MaxJobPage)
 				page, err := c.Admin.SearchJobs(cmd.Context(), req)
 				if err != nil {
 					_ = p.Flush()

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/remote"
 	"parley/internal/text/english"
@@ -150,7 +151,7 @@ or repeats a completed step. It shows its plan and asks for confirmation, or tak
 					unhandled[u.UnhandledBy]++
 					why = cmp.Or(why, "service "+u.UnhandledBy+" has not handled its request")
 				}
-				p.Row(u, u.ID, broker.ShortDigest(u.From), broker.ShortDigest(u.To), u.Outcome, why)
+				p.Row(u, u.ID, model.ShortDigest(u.From), model.ShortDigest(u.To), u.Outcome, why)
 				return p.Err
 			})
 			if err != nil {

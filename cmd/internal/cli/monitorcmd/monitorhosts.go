@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/runner/native"
 )
 
@@ -27,17 +27,17 @@ func (m *Monitor) perHost(now time.Time, hosts []api.Host) error {
 
 // versionText is the running version, with the one on trial or the one that the host rejects.
 func versionText(m *api.HostMonitor) string {
-	version := broker.ShortDigest(m.SHA256)
+	version := model.ShortDigest(m.SHA256)
 	if m.SHA256 == native.Digest {
 		version = "native"
 	}
 	switch {
 	case m.Refused != "":
-		return version + " (" + broker.ShortDigest(m.Refused) + " cannot run)"
+		return version + " (" + model.ShortDigest(m.Refused) + " cannot run)"
 	case m.OnTrial == "":
 		return version
 	case m.CanaryUnits+m.KeptUnits == 0:
-		return version + " (on trial: " + broker.ShortDigest(m.OnTrial) + ")"
+		return version + " (on trial: " + model.ShortDigest(m.OnTrial) + ")"
 	}
-	return fmt.Sprintf("%s failed %s (canary %s: %s)", version, api.Failures(m.KeptUnits, m.KeptFailed), broker.ShortDigest(m.OnTrial), api.Failures(m.CanaryUnits, m.CanaryFailed))
+	return fmt.Sprintf("%s failed %s (canary %s: %s)", version, api.Failures(m.KeptUnits, m.KeptFailed), model.ShortDigest(m.OnTrial), api.Failures(m.CanaryUnits, m.CanaryFailed))
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -71,7 +71,7 @@ func waited(step *api.TraceStep) string {
 func summary(steps []api.TraceStep, i int) string {
 	const longestName = 80
 	step := &steps[i]
-	hasSpans := step.Step == broker.StepAttempt && i+1 < len(steps) && steps[i+1].Span != nil
+	hasSpans := step.Step == model.StepAttempt && i+1 < len(steps) && steps[i+1].Span != nil
 	if step.Span == nil && !hasSpans {
 		return step.Summary
 	}

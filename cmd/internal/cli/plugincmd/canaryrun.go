@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/rollout"
 	"parley/internal/text/english"
@@ -70,13 +71,13 @@ func (f *promotionFlags) verdict(t *api.Trial) rollout.Verdict {
 	return verdict
 }
 
-func countsOf(t *api.Trial) *broker.Trial {
-	return &broker.Trial{
-		Canary:          broker.Tally{Units: t.Units, Failed: t.Failed, FailedPairs: t.FailedPairs, FailedAlong: t.FailedAlong, Discarded: t.Discarded},
-		Current:         broker.Tally{Units: t.KeptUnits, Failed: t.KeptFailed, FailedAlong: t.KeptFailedAlong},
+func countsOf(t *api.Trial) *model.Trial {
+	return &model.Trial{
+		Canary:          model.Tally{Units: t.Units, Failed: t.Failed, FailedPairs: t.FailedPairs, FailedAlong: t.FailedAlong, Discarded: t.Discarded},
+		Current:         model.Tally{Units: t.KeptUnits, Failed: t.KeptFailed, FailedAlong: t.KeptFailedAlong},
 		Waiting:         t.Waiting,
-		CanaryRequests:  broker.Tally{Units: t.Requests, Failed: t.Unanswered},
-		CurrentRequests: broker.Tally{Units: t.KeptRequests, Failed: t.KeptUnanswered},
+		CanaryRequests:  model.Tally{Units: t.Requests, Failed: t.Unanswered},
+		CurrentRequests: model.Tally{Units: t.KeptRequests, Failed: t.KeptUnanswered},
 	}
 }
 
@@ -136,13 +137,13 @@ func (r canaryRun) deployAndPromote(ctx context.Context, req api.DeployRequest, 
 		if trial.SHA256 == digest && trial.Failed > 0 {
 			outcome += r.latestFailure(ctx, req.Plugin, digest) + "; with the role read, " + english.Command("plugin logs %s", req.Plugin) + " shows its errors"
 		}
-		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", broker.ShortDigest(digest), err, outcome)
+		return api.Rollout{Warnings: append(started.Warnings, warnings...)}, fmt.Errorf("canary %s is not promoted: %w; %s", model.ShortDigest(digest), err, outcome)
 	}
 	seen := &api.PluginState{SHA256: trial.Kept, Trial: digest}
 	promoted, err := r.admin.promote(ctx, api.PromoteRequest{Plugin: req.Plugin, Seen: seen, Wait: req.Wait}, progress)
 	if err != nil && promoted.Deployed == nil {
 		outcome, warnings := r.endTrial(ctx, req.Plugin, digest)
-		promoted.Warnings, err = warnings, fmt.Errorf("promoting canary %s: %w; %s", broker.ShortDigest(digest), err, outcome)
+		promoted.Warnings, err = warnings, fmt.Errorf("promoting canary %s: %w; %s", model.ShortDigest(digest), err, outcome)
 	}
 	if d := promoted.Deployed; d != nil && started.Trial != nil {
 		d.Module, d.Added, d.Dropped = req.Source, append(d.Added, started.Trial.Added...), append(d.Dropped, started.Trial.Dropped...)

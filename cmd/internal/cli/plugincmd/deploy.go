@@ -18,6 +18,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
 	"parley/internal/plugin/registry"
@@ -250,9 +251,9 @@ func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
 		module = d.Module
 	}
 	if d.Before != "" && d.Before != d.SHA256 {
-		before = broker.ShortDigest(d.Before)
+		before = model.ShortDigest(d.Before)
 	}
-	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", broker.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
+	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", model.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
 		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(runsOn(d.Hosts, d.SHA256), "none; those that start run it"),
 		"on other versions", pinned)
 }
@@ -276,7 +277,7 @@ func hostsText(hosts []api.HostVersion, digest string) string {
 		if version == "" && digest != "" {
 			text += " with no version"
 		} else if version != digest {
-			text += " with " + broker.ShortDigest(version)
+			text += " with " + model.ShortDigest(version)
 		}
 		parts = append(parts, text)
 	}

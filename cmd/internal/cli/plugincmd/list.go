@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -62,13 +62,13 @@ func (g commands) printPlugins(cmd *cobra.Command, plugins []api.Plugin, empty s
 		rejection := ""
 		for _, h := range plugin.Hosts {
 			if h.Refused != "" && h.Idle {
-				rejection = cmp.Or(rejection, "no host has started "+broker.ShortDigest(h.Refused)+": "+h.Refusal)
+				rejection = cmp.Or(rejection, "no host has started "+model.ShortDigest(h.Refused)+": "+h.Refusal)
 			} else if h.Refused != "" {
-				rejection = h.Host + " cannot run " + broker.ShortDigest(h.Refused) + ": " + h.Refusal
+				rejection = h.Host + " cannot run " + model.ShortDigest(h.Refused) + ": " + h.Refusal
 			}
 		}
 		cells := []any{
-			plugin.Plugin, broker.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
+			plugin.Plugin, model.ShortDigest(plugin.SHA256), plugin.Deployed.Time(), plugin.Client, plugin.Versions,
 			runsOn(plugin.Hosts, plugin.SHA256), plugin.Trial.Text(), cmp.Or(rejection, plugin.Error),
 		}
 		if hasPlans {

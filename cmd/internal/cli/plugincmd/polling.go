@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/remote"
 )
@@ -134,7 +135,7 @@ func (r rollouts) awaitHosts(ctx context.Context, c *versionChange, digest strin
 		}
 		switch {
 		case err != nil && (isLate || !isTemporary(err)):
-			return result, fmt.Errorf("the change was made, but it is unknown whether the hosts run version %s: %w", broker.ShortDigest(digest), err)
+			return result, fmt.Errorf("the change was made, but it is unknown whether the hosts run version %s: %w", model.ShortDigest(digest), err)
 		case err == nil && (isSettled || isLate):
 			return result, nil
 		case c.progress != nil:

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/config"
+	"parley/internal/model"
 )
 
 // ProjectCommands returns parley deploy and parley rollback.
@@ -114,9 +114,9 @@ func (g commands) printRelease(cmd *cobra.Command, r *api.Release, err error) er
 	}
 	pairs := []any{"release", orNone(strings.Fields(r.ID)), "status", strings.ReplaceAll(r.Status, "_", " ")}
 	for _, d := range r.Plugins {
-		versions := broker.ShortDigest(d.SHA256)
+		versions := model.ShortDigest(d.SHA256)
 		if d.Before != d.SHA256 {
-			versions = broker.ShortDigest(d.Before) + " → " + versions
+			versions = model.ShortDigest(d.Before) + " → " + versions
 		}
 		pairs = append(pairs, "plugin", d.Plugin+" "+versions+", "+strings.ReplaceAll(d.Status, "_", " ")+"; runs on "+cmp.Or(runsOn(d.Hosts, d.SHA256), "none"),
 			"may now", orNone(d.Added), "may no more", orNone(d.Dropped))

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
 	"parley/internal/plugin/rollout"
@@ -251,7 +251,7 @@ func (r *releaseRun) endTrials(ctx context.Context, cause error) error {
 	for _, i := range r.staged {
 		p := r.req.Plugins[i]
 		outcome, warnings := r.endTrial(ctx, p.Plugin, p.SHA256)
-		left += "; " + p.Plugin + " " + broker.ShortDigest(p.SHA256) + ": " + strings.Join(append([]string{outcome}, warnings...), "; ")
+		left += "; " + p.Plugin + " " + model.ShortDigest(p.SHA256) + ": " + strings.Join(append([]string{outcome}, warnings...), "; ")
 	}
 	return fmt.Errorf("%w; %s", cause, left)
 }

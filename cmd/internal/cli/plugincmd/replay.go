@@ -9,12 +9,12 @@ import (
 
 	"parley/admin"
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/postgres"
@@ -240,7 +240,7 @@ func printReplay(cmd *cobra.Command, settings *cmdutil.Settings, result *admin.R
 	if err != nil {
 		return err
 	}
-	head := "# version " + broker.ShortDigest(result.Digest) + "\n"
+	head := "# version " + model.ShortDigest(result.Digest) + "\n"
 	if call := result.StoppedCall; call != nil && call.URL == "" {
 		head += fmt.Sprintf("# not run: %q\n", call.Body)
 	} else if call != nil {

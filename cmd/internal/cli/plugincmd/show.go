@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -87,7 +87,7 @@ func versionsOf(d *api.PluginDetail) table {
 	for _, v := range d.Versions {
 		s := &v.Total
 		trend, peak := trendOf(v.Points)
-		t.add(broker.ShortDigest(v.SHA256), s.Messages, s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
+		t.add(model.ShortDigest(v.SHA256), s.Messages, s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
 			english.Seconds(s.P50), english.Seconds(s.P95), english.Seconds(s.P99), fmt.Sprintf("%.1f/s", peak), trend)
 	}
 	return t
@@ -116,7 +116,7 @@ func hostsOf(d *api.PluginDetail) table {
 		if h.Idle {
 			workers = "idle"
 		}
-		t.add(h.Host, h.Queue, broker.ShortDigest(h.SHA256), workers, h.Running, h.Instances, english.Bytes(h.Memory), cmp.Or(h.Error, h.Refusal))
+		t.add(h.Host, h.Queue, model.ShortDigest(h.SHA256), workers, h.Running, h.Instances, english.Bytes(h.Memory), cmp.Or(h.Error, h.Refusal))
 	}
 	return t
 }

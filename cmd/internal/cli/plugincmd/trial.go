@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -62,7 +62,7 @@ example message. For an aborted canary, shows the reason and the jobs that it le
 }
 
 func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
-	pairs := []any{"plugin", t.Plugin, "version", broker.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", orNone(t.Added), "may no more", orNone(t.Dropped)}
+	pairs := []any{"plugin", t.Plugin, "version", model.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", orNone(t.Added), "may no more", orNone(t.Dropped)}
 	if !t.Deadline.Time().IsZero() {
 		pairs = append(pairs, "deadline", t.Deadline)
 	}
@@ -78,7 +78,7 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 	case api.TrialCanary:
 		pairs = append(pairs, "share", api.Percent(t.Share))
 	}
-	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", broker.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
+	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", model.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
 	if t.Waiting > 0 {
 		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
 	}

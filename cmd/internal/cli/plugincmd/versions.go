@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
-	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model"
 )
 
 // history shows the versions of one plugin.
@@ -28,7 +28,7 @@ func (g commands) history() *cobra.Command {
 				if v.SwitchedBy != "" && v.SwitchedBy != v.Client {
 					by += ", restored by " + v.SwitchedBy
 				}
-				p.Row(v, broker.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.Release, v.ShortCommit(), v.Note)
+				p.Row(v, model.ShortDigest(v.SHA256), v.Status, v.Deployed.Time(), by, v.Bytes, v.Jobs, v.Module, v.Release, v.ShortCommit(), v.Note)
 			}
 			return p.End("")
 		}),

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -117,7 +118,7 @@ func warnOfSkippedUndo(ctx context.Context, c *cmdutil.Link, out *term.Console, 
 		return job.Stored.Version != "" && (job.Stored.DeadLettered || !job.Status.Done())
 	}
 	for _, status := range statuses {
-		if page, _ := c.Admin.Jobs(ctx, api.JobsRequest{Queue: target.Entity, Status: status, Max: broker.MaxJobPage}); slices.ContainsFunc(page.Jobs, hasBegun) {
+		if page, _ := c.Admin.Jobs(ctx, api.JobsRequest{Queue: target.Entity, Status: status, Max: model.MaxJobPage}); slices.ContainsFunc(page.Jobs, hasBegun) {
 			out.Warn(fmt.Sprintf("%s has half-run workflows, and this skips their undo steps; parley job cancel runs them", path))
 			return
 		}

@@ -9,12 +9,13 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestQueueShowHasFlowControl(t *testing.T) {
 	rate := broker.Rate{Count: 50, Per: time.Second}
 	q := broker.QueueInfo{QueueSettings: broker.DefaultQueue("jobs", false), FairKeys: 12}
-	q.RateLimit, q.Compression = broker.RateLimit{Rate: rate, Burst: 10}, broker.CompressionZstd
+	q.RateLimit, q.Compression = broker.RateLimit{Rate: rate, Burst: 10}, model.CompressionZstd
 	q.Fairness = broker.Fairness{Key: "tenant", MaxConcurrency: 5, Rate: rate, Burst: 2}
 	q.LargestKeys = []broker.KeyBacklog{{Key: "a\nb", Waiting: 7, InFlight: 3}, {Waiting: 1}}
 	text := fmt.Sprintln(queueDetail(&q, &api.QueueState{})...)

@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -120,9 +121,9 @@ func StatusText(q *broker.QueueInfo) string {
 		text += " since " + term.Cell(d.Since)
 	}
 	switch {
-	case d.Reason == broker.DisabledByPoison && d.Together:
+	case d.Reason == model.DisabledByPoison && d.Together:
 		text += fmt.Sprintf(": %s in a row on the queue, the last of message %d: %s", english.Plural(d.Failures, "failed attempt"), d.SequenceNumber, term.Preview([]byte(d.LastError)))
-	case d.Reason == broker.DisabledByPoison:
+	case d.Reason == model.DisabledByPoison:
 		text += fmt.Sprintf(": message %d failed %s in a row, last: %s", d.SequenceNumber, times(d.Failures), term.Preview([]byte(d.LastError)))
 	case d.Client != "":
 		text += " by " + d.Client

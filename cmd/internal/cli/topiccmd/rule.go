@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model"
 )
 
 // rule is the group "rule".
@@ -68,7 +69,7 @@ the result of each part of each filter, with the values and types that it compar
 			if out.Body, err = m.OptionalBody(cmd); err != nil {
 				return err
 			}
-			return broker.CheckOutgoing(&out, broker.GreatestMessageSize)
+			return model.CheckOutgoing(&out, model.GreatestMessageSize)
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			verdicts, err := c.Admin.TestRules(cmd.Context(), args[0], out)

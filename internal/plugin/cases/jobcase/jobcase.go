@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/workflow/journal"
 	"parley/sdk/abi"
@@ -184,7 +185,7 @@ func mockOf(outcome *journal.Entry) cases.Mock {
 	if outcome.Kind == journal.KindResolved {
 		return cases.Mock{Result: asJSON(journal.TypedResult(outcome, outcome.Data))}
 	}
-	return cases.Mock{Error: cmp.Or(strings.ToValidUTF8(string(outcome.Data), "\uFFFD"), outcome.Rejection()), Cause: broker.BoundCause(outcome.Name)}
+	return cases.Mock{Error: cmp.Or(strings.ToValidUTF8(string(outcome.Data), "\uFFFD"), outcome.Rejection()), Cause: model.BoundCause(outcome.Name)}
 }
 
 // asJSON quotes a text, as the SDKs read one.

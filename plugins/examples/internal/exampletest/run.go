@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/testkit/compiled"
 )
 
@@ -29,9 +30,9 @@ func Load(t testing.TB) *guest.Plugin {
 }
 
 // Run makes one attempt at a plain message.
-func Run(t testing.TB, p *guest.Plugin, body []byte, properties map[string]string) broker.Settlement {
+func Run(t testing.TB, p *guest.Plugin, body []byte, properties map[string]string) model.Settlement {
 	t.Helper()
-	unit := &broker.Unit{ID: 1, Messages: []broker.Message{{
+	unit := &model.Unit{ID: 1, Messages: []broker.Message{{
 		SequenceNumber: 1, MessageID: "m", Kind: broker.KindApp, Type: broker.TypeDefault, MessageSeq: -1, Body: body, Properties: properties, Priority: 5,
 	}}}
 	return p.Run(t.Context(), &host.Invocation{Queue: "q", Unit: unit, Attempt: 1, Now: time.Now, Effects: agree{}}).Settlement
@@ -39,5 +40,5 @@ func Run(t testing.TB, p *guest.Plugin, body []byte, properties map[string]strin
 
 type agree struct{}
 
-func (agree) NewHandle(string) (string, error)                                { return "", broker.ErrNotAvailable }
-func (agree) CheckEffect(context.Context, *broker.Unit, *broker.Effect) error { return nil }
+func (agree) NewHandle(string) (string, error)                              { return "", broker.ErrNotAvailable }
+func (agree) CheckEffect(context.Context, *model.Unit, *model.Effect) error { return nil }

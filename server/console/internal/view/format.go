@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/text/english"
 )
 
@@ -24,9 +25,9 @@ func Funcs() template.FuncMap {
 		"bytes":     func(n any) string { return ByteSize(reflect.ValueOf(n).Int()) },
 		"duration":  shortDuration,
 		"moment":    newMoment,
-		"digest":    broker.ShortDigest,
+		"digest":    model.ShortDigest,
 		"percent":   api.Percent,
-		"share":     func(part, all int64) float64 { return broker.Tally{Units: all, Failed: part}.FailureShare() },
+		"share":     func(part, all int64) float64 { return model.Tally{Units: all, Failed: part}.FailureShare() },
 		"shortType": shortType,
 		"sentence":  sentence,
 		"words":     func(s string) string { return strings.ReplaceAll(strings.ToLower(s), "_", " ") },
@@ -43,7 +44,7 @@ func Funcs() template.FuncMap {
 		"remaining":    func(j api.ResubmitJob) int64 { return max(j.Letters-j.Moved-j.Refused, 0) },
 		"tried":        func(a api.BulkAction) int64 { return a.Done + a.Gone + a.Rejected },
 		"untried":      func(a api.BulkAction) int64 { return a.Total - a.Done - a.Gone - a.Rejected },
-		"editedReason": func() string { return broker.ReasonEdited },
+		"editedReason": func() string { return model.ReasonEdited },
 		"nonce":        rand.Text,
 		"list":         func(items ...any) []any { return items },
 	}

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAChartShowsRatesAndGaps(t *testing.T) {
@@ -92,9 +93,9 @@ func FuzzBodyView(f *testing.F) {
 
 func TestAWaterfallLeadsToTheTraceOfItsFailure(t *testing.T) {
 	steps := []api.TraceStep{
-		{Step: broker.StepAttempt, Outcome: "rolled_back", TraceID: "first"},
-		{Step: broker.StepAttempt, Outcome: "dead_lettered", TraceID: "final"},
-		{Step: broker.StepAttempt, Outcome: "committed", TraceID: "sibling"},
+		{Step: model.StepAttempt, Outcome: "rolled_back", TraceID: "first"},
+		{Step: model.StepAttempt, Outcome: "dead_lettered", TraceID: "final"},
+		{Step: model.StepAttempt, Outcome: "committed", TraceID: "sibling"},
 	}
 	if got := NewWaterfall(steps).TraceID; got != "final" {
 		t.Errorf("got the trace %q", got)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 // maxTraceRows bounds the waterfall.
@@ -65,7 +65,7 @@ func NewWaterfall(steps []api.TraceStep) (p Waterfall) {
 			p.Start, end = earlier(p.Start, row.start.Add(-row.Waited)), slices.MaxFunc([]time.Time{end, at}, time.Time.Compare)
 		}
 		p.HasCallWithoutPath = p.HasCallWithoutPath || s.Step == "http" && strings.Count(s.Summary, "/") <= 2 // those of its scheme
-		hasFailed := s.Step == broker.StepAttempt && tones[s.Outcome] == "bad"                                // its trace is exported at any sampling ratio
+		hasFailed := s.Step == model.StepAttempt && tones[s.Outcome] == "bad"                                 // its trace is exported at any sampling ratio
 		if p.Rows = append(p.Rows, row); p.TraceID == "" || hasFailed && s.TraceID != "" {
 			p.TraceID = s.TraceID
 		}
@@ -117,7 +117,7 @@ func withPauses(steps []api.TraceStep) (all []api.TraceStep) {
 	}
 	previous := map[message]api.TraceStep{}
 	for _, s := range steps {
-		if s.Step != broker.StepAttempt {
+		if s.Step != model.StepAttempt {
 			all = append(all, s)
 			continue
 		}
@@ -171,7 +171,7 @@ func barClass(s *api.TraceStep) string {
 		return "series-muted"
 	case s.Span != nil && s.Span.Error != "":
 		return "series-bad"
-	case s.Step != broker.StepAttempt:
+	case s.Step != model.StepAttempt:
 		return "series-accent"
 	case tones[s.Outcome] != "":
 		return "series-" + tones[s.Outcome]

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
+	"parley/internal/model"
 )
 
 func TestAWaitIsDrawnBeforeItsAttempt(t *testing.T) {
 	end := time.Unix(100, 0)
-	p := NewWaterfall([]api.TraceStep{{Step: "message"}, {Depth: 1, Step: broker.StepAttempt, Time: api.Time(end), Duration: time.Second, Wait: 3}})
+	p := NewWaterfall([]api.TraceStep{{Step: "message"}, {Depth: 1, Step: model.StepAttempt, Time: api.Time(end), Duration: time.Second, Wait: 3}})
 	message, attempt := p.Rows[0], p.Rows[1]
 	if p.Duration != 4*time.Second || message.X != 0 || attempt.Offset != 3*time.Second {
 		t.Errorf("the trace takes %v, its message begins at %v %%, and the attempt after %v", p.Duration, message.X, attempt.Offset)
@@ -26,11 +26,11 @@ func TestAWaitIsDrawnBeforeItsAttempt(t *testing.T) {
 func TestAWaterfallHasItsOutcomeOnTopAndBarsForALoadAndABackoff(t *testing.T) {
 	at := func(second int64) api.Time { return api.Time(time.Unix(100+second, 0)) }
 	attempt := func(n int, ends int64, outcome string) api.TraceStep {
-		return api.TraceStep{Depth: 2, Step: broker.StepAttempt, Delivery: n, Time: at(ends), Duration: time.Second, Outcome: outcome}
+		return api.TraceStep{Depth: 2, Step: model.StepAttempt, Delivery: n, Time: at(ends), Duration: time.Second, Outcome: outcome}
 	}
 	cold, late, immediate := attempt(1, 4, "rolled_back"), attempt(2, 11, "rolled_back"), attempt(3, 12, "committed")
 	cold.Wait, cold.Loading, cold.SinceLoad, late.Wait = 3, 1.5, 1, 2
-	p := NewWaterfall([]api.TraceStep{{Step: broker.StepSend, Time: at(0)}, {Depth: 1, Step: "message", Outcome: "committed"}, cold, late, immediate})
+	p := NewWaterfall([]api.TraceStep{{Step: model.StepSend, Time: at(0)}, {Depth: 1, Step: "message", Outcome: "committed"}, cold, late, immediate})
 	var got []string
 	for _, row := range p.Rows {
 		got = append(got, fmt.Sprint(row.Step, " ", row.Offset, "+", row.Duration))

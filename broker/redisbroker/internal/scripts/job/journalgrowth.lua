@@ -26,7 +26,7 @@ function account_journals(queue, effects, added)
   if before <= ALLOWED_JOURNALS and growth > ALLOWED_JOURNALS then report_own_growth(queue) end
 end
 
--- mark_unbegun tells the reader which of its jobs must not begin a workflow (broker.PropertyRedisFull). Only their handler shows which would.
+-- mark_unbegun tells the reader which of its jobs must not begin a workflow (model.PropertyRedisFull). Only their handler shows which would.
 function mark_unbegun(hand)
   local queue = hand.c
   if not hold_state(queue).growth or journal_growth(queue) <= ALLOWED_JOURNALS then return end

@@ -119,7 +119,7 @@ function revive_workflow(c, job)
   move_job(c, job, 'active', FIELD.message, message, FIELD.ref, ref)
 end
 
--- add_mail appends an item for the host; broker.JobMail describes the parts. Mail that the recovery fence has delayed is dated by its commit,
+-- add_mail appends an item for the host; model.JobMail describes the parts. Mail that the recovery fence has delayed is dated by its commit,
 -- so that it still wins against a timeout. That is committed_at if a database has recorded it, or else when it entered transmission.
 function add_mail(c, job, kind, id, name, data, committed_at)
   local sent_at = committed_at or c.jobs.transmitted_at

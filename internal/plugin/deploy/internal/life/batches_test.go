@@ -10,6 +10,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -35,10 +36,10 @@ type customer struct {
 	deployment Deployed
 	sentAt     map[string]time.Time // of the messages that have not run
 
-	reader    broker.Reader // nil unless the plugin receives
-	loadEnds  time.Time     // zero: no load
-	activeAt  time.Time     // of its last activation
-	gatherEnd time.Time     // zero: the reader holds no message
+	reader    model.Reader // nil unless the plugin receives
+	loadEnds  time.Time    // zero: no load
+	activeAt  time.Time    // of its last activation
+	gatherEnd time.Time    // zero: the reader holds no message
 	isWoken   bool
 	isHurried bool
 	units     int64
@@ -59,7 +60,7 @@ func (h *batchHost) perform(name string, a Action) {
 	case CancelLoad:
 		c.loadEnds = time.Time{}
 	case Activate:
-		reader, err := h.broker.OpenReader(h.t.Context(), name, broker.ReaderOptions{Slots: 1, Lease: broker.MaxLease})
+		reader, err := h.broker.OpenReader(h.t.Context(), name, model.ReaderOptions{Slots: 1, Lease: model.MaxLease})
 		h.must(err)
 		c.reader, c.isWoken, c.activeAt = reader, true, h.now
 	case EndBatchWait:
@@ -73,7 +74,7 @@ func (h *batchHost) perform(name string, a Action) {
 
 func (h *batchHost) closeReader(c *customer) {
 	if c.reader != nil {
-		_, err := c.reader.Turn(h.t.Context(), broker.TurnRequest{})
+		_, err := c.reader.Turn(h.t.Context(), model.TurnRequest{})
 		h.must(err)
 		h.must(c.reader.Close(h.t.Context()))
 	}
@@ -90,7 +91,7 @@ func (h *batchHost) restart() {
 
 // receive makes turns as a delivery does. A message must run when its wait is over, or else as soon as its plugin is loaded.
 func (h *batchHost) receive(c *customer) {
-	req := broker.TurnRequest{Free: []int{0}, Empty: 1, Top: 100, Batch: true}
+	req := model.TurnRequest{Free: []int{0}, Empty: 1, Top: 100, Batch: true}
 	for c.isWoken || !c.gatherEnd.IsZero() && !h.now.Before(c.gatherEnd) {
 		req.BatchWait = h.wait
 		if c.isHurried {
@@ -103,7 +104,7 @@ func (h *batchHost) receive(c *customer) {
 			c.gatherEnd = h.now.Add(reply.BatchWait)
 		}
 		for _, u := range reply.Units {
-			req.Settle, c.units = append(req.Settle, broker.Settlement{Unit: u}), c.units+1
+			req.Settle, c.units = append(req.Settle, model.Settlement{Unit: u}), c.units+1
 			for _, m := range u.Messages {
 				delete(c.sentAt, m.MessageID)
 			}

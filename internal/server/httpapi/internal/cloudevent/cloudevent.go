@@ -17,6 +17,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model"
 	"parley/internal/server/httpapi/internal/jsonlimit"
 )
 
@@ -111,8 +112,8 @@ func headerValue(value string) string {
 }
 
 func structured(text []byte) (api.Outgoing, error) {
-	if n := jsonlimit.Entries(text); n > 2*broker.MaxProperties { // closer to the limit, the broker counts exactly
-		return api.Outgoing{}, broker.ErrPropertyCount.With("the event has %d attributes, the limit is %d; put them into data", n, broker.MaxProperties)
+	if n := jsonlimit.Entries(text); n > 2*model.MaxProperties { // closer to the limit, the broker counts exactly
+		return api.Outgoing{}, broker.ErrPropertyCount.With("the event has %d attributes, the limit is %d; put them into data", n, model.MaxProperties)
 	}
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || !utf8.Valid(text) {

@@ -1,0 +1,138 @@
+package model
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"parley/broker"
+)
+
+// AfterFailure is what a failed delivery attempt leads to for one message.
+type AfterFailure string
+
+// The outcomes of a failed attempt, in order of precedence.
+const (
+	FailureExpires AfterFailure = "expire" // its time to live is over: dead-lettered or dropped, as the queue says (TL-5)
+	FailureBuries  AfterFailure = "bury"   // the delivery limit is reached: MaxDeliveryCountExceeded (DC-4)
+	FailureTrips   AfterFailure = "trip"   // the rollback limit is reached: the queue turns OFF (PM-2)
+	FailureRetries AfterFailure = "again"  // it waits for its next attempt
+)
+
+// DecideFailure decides what happens to a message after a failed attempt. deliveries and rollbacks include this failure. A
+// maxDelivery or rollbackLimit of 0 means no limit. Expiry comes first; if both limits are reached, dead-lettering wins, since
+// it frees the queue. If the unit had several messages, no limit applies, because the culprit is unknown; each is delivered
+// alone next time. The script library states the same rule; a test compares the two.
+func DecideFailure(deliveries, rollbacks int, expired, several bool, maxDelivery, rollbackLimit int) AfterFailure {
+	switch {
+	case expired:
+		return FailureExpires
+	case several:
+		return FailureRetries
+	case maxDelivery > 0 && deliveries >= maxDelivery:
+		return FailureBuries
+	case rollbackLimit > 0 && rollbacks >= rollbackLimit:
+		return FailureTrips
+	}
+	return FailureRetries
+}
+
+// Expiry is when a message expires: at the end of its own time to live or of its queue's default, whichever is sooner; zero for never. own is
+// the message's own expiry, zero for none. queue is the default TTL, 0 for none, counted from enqueued, so changing the default also affects
+// waiting messages (TL-1, TL-3). Dialog messages never expire: their dialog has a lifetime.
+func Expiry(enqueued, own time.Time, queue time.Duration) time.Time {
+	if end := enqueued.Add(queue); queue > 0 && (own.IsZero() || end.Before(own)) {
+		return end
+	}
+	return own
+}
+
+// RetryPause is the backoff after the deliveries-th failure: Initial × Multiplier^(deliveries−1), at most Max or, when Max is
+// 0, MaxLifetime, less a share of Jitter chosen by random (0…1). Whole milliseconds, rounded down. It is 0 if Initial is 0.
+func RetryPause(deliveries int, r broker.Retry, random float64) time.Duration {
+	if r.Initial <= 0 {
+		return 0
+	}
+	ms := float64(r.Initial.Milliseconds())
+	limit := float64(r.Max.Milliseconds())
+	if r.Max <= 0 {
+		limit = float64(MaxLifetime.Milliseconds())
+	}
+	for range deliveries - 1 {
+		ms *= r.Multiplier
+		if ms >= limit {
+			break
+		}
+	}
+	ms = min(ms, limit)
+	return time.Duration(math.Floor(ms*(1-r.Jitter*random))) * time.Millisecond
+}
+
+// MaxAskedPause caps the delay that a handler can request with retry_after, unless the queue's Retry.Max is longer. A longer delay would
+// in effect hide the message for good.
+const MaxAskedPause = 24 * time.Hour
+
+// AskedPause returns the retry delay granted to a handler that requests asked; see MaxAskedPause.
+func AskedPause(asked time.Duration, r broker.Retry) time.Duration {
+	return min(asked, max(r.Max, MaxAskedPause))
+}
+
+// AutoEnd adds to a commit the END of each conversation whose EndDialog or Error is in the unit and which the handler did not end
+// itself, when the queue asks for it. A message that it dead-letters was not handled, so it ends nothing. Other
+// verdicts stay as they are. An Error overtakes the messages before it, and no handler chose to discard those, so they become dead letters.
+func AutoEnd(s *Settlement) {
+	if s.Verdict != VerdictCommit || !s.Unit.AutoEnd {
+		return
+	}
+	for i := range s.Unit.Messages {
+		m := &s.Unit.Messages[i]
+		if (m.Kind == broker.KindEndDialog || m.Kind == broker.KindError) && !buries(s.Effects, i) && !ends(s.Effects, m.Conversation) {
+			s.Effects = append(s.Effects, Effect{Kind: EffectEnd, Conversation: m.Conversation, Reason: ReasonNoConversation})
+		}
+	}
+}
+
+// Buries reports whether s dead-letters the whole unit or any of its messages.
+func Buries(s *Settlement) bool {
+	if s.Verdict != VerdictCommit {
+		return s.Verdict == VerdictDeadLetter
+	}
+	for i := range s.Effects {
+		if s.Effects[i].Kind == EffectDeadLetter {
+			return true
+		}
+	}
+	return false
+}
+
+// Defers reports whether s defers any message.
+func Defers(s *Settlement) bool {
+	return s.Verdict == VerdictDefer || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectDefer })
+}
+
+// buries reports whether effects dead-letter message i of the unit.
+func buries(effects []Effect, i int) bool {
+	for k := range effects {
+		if effects[k].Kind == EffectDeadLetter && effects[k].Index == i {
+			return true
+		}
+	}
+	return false
+}
+
+func ends(effects []Effect, conversation string) bool {
+	for i := range effects {
+		if effects[i].Kind == EffectEnd && effects[i].Conversation == conversation {
+			return true
+		}
+	}
+	return false
+}
+
+// TransmitBackoff is the pause before the next try after n refusals in a row: 4, 8, 16, 32, then 64 s (TX-2).
+func TransmitBackoff(refusals int) time.Duration {
+	if refusals > 4 {
+		return 64 * time.Second
+	}
+	return 4 * time.Second << max(0, refusals-1)
+}

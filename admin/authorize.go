@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // The Authorize methods extend api.Principal.Check to the entities that a request reaches indirectly. They return broker.ErrForbidden, whose
@@ -117,7 +118,7 @@ func (a *Admin) AuthorizeEdit(ctx context.Context, p api.Principal, path string,
 	if err := p.CheckRole(api.PermissionManage); err != nil {
 		return err
 	}
-	if err := a.AuthorizeResubmit(ctx, p, path, sequenceNumber); err != nil || api.IsDeadLetterPath(path) {
+	if err := a.AuthorizeResubmit(ctx, p, path, sequenceNumber); err != nil || convert.IsDeadLetterPath(path) {
 		return err
 	}
 	return a.AuthorizeDeadLetter(ctx, p, api.PermissionManage, path)

@@ -16,6 +16,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // maxBulkRequestBytes bounds a record in Redis, which a full server accepts too.
@@ -161,7 +162,7 @@ func (r *bulkRun) prepare(ctx context.Context) error {
 	case req.SequenceNumbers != nil:
 		r.paths = slices.Sorted(maps.Keys(req.SequenceNumbers))
 	case req.Job != "":
-		r.paths = []string{api.DeadLetterPath(req.Queue)}
+		r.paths = []string{convert.DeadLetterPath(req.Queue)}
 	default:
 		selected, err := r.selectDeadLetters(WithPrincipal(ctx, api.Principal{Role: api.RoleRead, Scopes: r.record.Scopes}), req.Queue, req.Filter)
 		if err != nil {
@@ -198,7 +199,7 @@ func checkBulkRequest(req *api.BulkRequest) error {
 		return broker.ErrInvalid.With("a resubmit job needs its queue, and keeps its own filter")
 	}
 	for path, numbers := range req.SequenceNumbers {
-		if !api.IsDeadLetterPath(path) || len(numbers) == 0 {
+		if !convert.IsDeadLetterPath(path) || len(numbers) == 0 {
 			return broker.ErrInvalid.With("%.300q must be a dead-letter queue with at least one sequence number", path)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 )
 
@@ -46,7 +47,7 @@ func TestAnotherHostWatchesCancelsAndResumes(t *testing.T) {
 	t.Parallel()
 	for name, req := range map[string]api.BulkRequest{
 		"filter":  {Filter: api.DeadLetterFilter{Reason: "Timeout"}},
-		"numbers": {SequenceNumbers: map[string][]int64{api.DeadLetterPath("a"): {3, 1, 2, 1}, api.DeadLetterPath("b"): {1, 2, 3}}},
+		"numbers": {SequenceNumbers: map[string][]int64{convert.DeadLetterPath("a"): {3, 1, 2, 1}, convert.DeadLetterPath("b"): {1, 2, 3}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,7 +137,7 @@ func TestABulkPurgeWorksOnAFullRedis(t *testing.T) {
 	for _, c := range []struct {
 		req  api.BulkRequest
 		want int64
-	}{{api.BulkRequest{Purge: true, SequenceNumbers: map[string][]int64{api.DeadLetterPath("a"): {2}}}, 1}, {api.BulkRequest{Purge: true, All: true}, 5}} {
+	}{{api.BulkRequest{Purge: true, SequenceNumbers: map[string][]int64{convert.DeadLetterPath("a"): {2}}}, 1}, {api.BulkRequest{Purge: true, All: true}, 5}} {
 		action, run, err := one.StartBulkAction(ctx, c.req)
 		must(t, err)
 		run(ctx)
@@ -150,7 +151,7 @@ func TestABulkPurgeWorksOnAFullRedis(t *testing.T) {
 func TestBadBulkRequestsChangeNothing(t *testing.T) {
 	t.Parallel()
 	a, _ := twoHosts(t, redistest.Shared(t).URL())
-	dead := api.DeadLetterPath("a")
+	dead := convert.DeadLetterPath("a")
 	for _, req := range []api.BulkRequest{
 		{},
 		{Purge: true},

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 )
 
@@ -24,7 +25,7 @@ func recreate(t *testing.T, a *Admin, queue string) {
 
 func TestAResumedActionSparesARecreatedQueue(t *testing.T) {
 	t.Parallel()
-	numbers := map[string][]int64{api.DeadLetterPath("a"): {1, 2, 3}, api.DeadLetterPath("b"): {1, 2, 3}}
+	numbers := map[string][]int64{convert.DeadLetterPath("a"): {1, 2, 3}, convert.DeadLetterPath("b"): {1, 2, 3}}
 	for name, c := range map[string]struct {
 		req  api.BulkRequest
 		want string
@@ -54,7 +55,7 @@ func TestARunningActionSparesARecreatedQueue(t *testing.T) {
 	t.Parallel()
 	for name, req := range map[string]api.BulkRequest{
 		"filter":  {Queue: "a"},
-		"numbers": {SequenceNumbers: map[string][]int64{api.DeadLetterPath("a"): {1, 2, 3}}},
+		"numbers": {SequenceNumbers: map[string][]int64{convert.DeadLetterPath("a"): {1, 2, 3}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // DeadLetters returns one page of dead letters.
@@ -28,7 +29,7 @@ func (a *Admin) DeadLetters(ctx context.Context, req api.DeadLettersRequest) (ap
 		messages = append(messages, m)
 		return true
 	})
-	return api.NewMessagePage(messages, size, skipped), err
+	return convert.MessagePage(messages, size, skipped), err
 }
 
 // EachDeadLetter passes dead letters to yield until it returns false. It keeps only one batch in memory, and reads only the selected bodies.
@@ -51,7 +52,7 @@ func (a *Admin) EachDeadLetter(ctx context.Context, req api.DeadLettersRequest, 
 		}
 		kept := *m // the result may outlive this callback
 		left--
-		return yield(api.NewMessage(&kept)) && left != 0
+		return yield(convert.Message(&kept)) && left != 0
 	})
 	return matcher.Skipped, err
 }
@@ -111,7 +112,7 @@ func (a *Admin) DeadLetter(ctx context.Context, path string, seq int64) (api.Mes
 	if err := model.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
 		return api.Message{}, err
 	}
-	m := api.NewMessage(&found[0])
+	m := convert.Message(&found[0])
 	if mayRead(ctx, path) == nil { // the role listen sees messages, but no logs
 		m.Failures, err = a.MessageFailures(ctx, path, m.Stored)
 	}

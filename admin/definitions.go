@@ -17,7 +17,7 @@ func (a *Admin) AllDefinitions(ctx context.Context) (broker.Definitions, error) 
 	return a.broker.Defined(ctx)
 }
 
-// Definitions returns the definitions of one kind. api.NewDefinition gives their JSON form.
+// Definitions returns the definitions of one kind. convert.Definition gives their JSON form.
 func (a *Admin) Definitions(ctx context.Context, kind broker.EntityKind) ([]broker.Definition, error) {
 	if err := mayRead(ctx, wholeNamespace); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // EachEndpoint passes conversation endpoints to yield until it returns false. An empty queue or state selects all.
@@ -18,7 +19,7 @@ func (a *Admin) EachEndpoint(ctx context.Context, queue, state string, yield fun
 		return err
 	}
 	return a.broker.Endpoints(ctx, queue, state, func(e broker.Endpoint) bool {
-		return !principal(ctx).InScope(e.Queue) || yield(api.NewEndpoint(&e))
+		return !principal(ctx).InScope(e.Queue) || yield(convert.Endpoint(&e))
 	})
 }
 
@@ -40,7 +41,7 @@ func (a *Admin) EndpointPage(ctx context.Context, queue, state, cursor string, l
 	found, next, err := a.broker.EndpointPage(ctx, wanted, state, cursor, cmp.Or(max(limit, 0), api.DefaultPageSize))
 	endpoints := make([]api.Endpoint, len(found))
 	for i := range found {
-		endpoints[i] = api.NewEndpoint(&found[i])
+		endpoints[i] = convert.Endpoint(&found[i])
 	}
 	return endpoints, next, err
 }
@@ -66,7 +67,7 @@ func (a *Admin) Dialog(ctx context.Context, handle string, maxMessages int) (api
 	if err != nil {
 		return api.Dialog{}, err
 	}
-	dialog := api.NewDialog(sides)
+	dialog := convert.Dialog(sides)
 	if dialog.FarSide != nil && !p.InScope(dialog.FarSide.Queue) {
 		dialog = api.Dialog{DialogSide: dialog.DialogSide, Job: dialog.Job, Sides: sides[:1:1]} // the summary may come from the far side too
 	}
@@ -89,7 +90,7 @@ func (a *Admin) RetainedMessages(ctx context.Context, handle string) ([]api.Reta
 func newRetainedMessages(rows []model.RetainedMessage) []api.RetainedMessage {
 	messages := make([]api.RetainedMessage, len(rows))
 	for i := range rows {
-		messages[i] = api.RetainedMessage{Status: rows[i].RetainedStatus, Message: api.NewMessage(&rows[i].Message)}
+		messages[i] = api.RetainedMessage{Status: rows[i].RetainedStatus, Message: convert.Message(&rows[i].Message)}
 	}
 	return messages
 }

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/internal/model/convert"
 )
 
 func TestEveryUseCaseSelectsTheSameDeadLetters(t *testing.T) {
-	ctx, path := t.Context(), api.DeadLetterPath("orders")
+	ctx, path := t.Context(), convert.DeadLetterPath("orders")
 	a := withDeadLetters(ctx)
 	defer a.Client().Close()
 	for _, letter := range []struct{ body, kind, reason, description string }{

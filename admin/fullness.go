@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -21,7 +22,7 @@ func fullness(q *broker.QueueInfo) (list incidentList) {
 	}
 	remedy := "have it consumed, or " + asManager + "raise max_size or run " + english.Command("queue purge %s", q.Name)
 	if q.Bytes < q.QuotaBytes/2 && 2*(q.Counts.DeadLetter+q.Counts.TransferDeadLetter) > q.Counts.Total {
-		path := api.DeadLetterPath(q.Name)
+		path := convert.DeadLetterPath(q.Name)
 		if q.Counts.TransferDeadLetter > q.Counts.DeadLetter {
 			path = broker.FormatTransferDeadLetterPath(q.Name)
 		}

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 const (
@@ -54,8 +55,8 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 	var mayHaveFailed []string
 	for i := range infos {
 		q := &queues[i]
-		*q = api.NewQueue(&infos[i])
-		q.QueueState = api.NewQueueState(q.Info, serving)
+		*q = convert.Queue(&infos[i])
+		q.QueueState = convert.QueueState(q.Info, serving)
 		q.Workers = workers[q.Name]
 		heldBack := bottleneck.Find(q.Info, monitors[q.Name], len(q.Workers) > 0)
 		heldBack.Follow(all, cycles[q.Name])
@@ -136,7 +137,7 @@ func transmissionsByTarget(senders []broker.QueueInfo) map[string]int64 {
 // setHealth adds to the incidents of q, and gives it the health of the worst.
 func setHealth(q *api.Queue, found *evidence) {
 	q.Incidents = slices.Concat(stoppages(q, found), q.Incidents, delays(q, found), failures(q, found), stalls(q, found), rareStops(q, found))
-	api.SortIncidents(q.Incidents)
+	convert.SortIncidents(q.Incidents)
 	if q.Health, q.HealthDetail = api.HealthOK, ""; len(q.Incidents) > 0 {
 		q.Health, q.HealthDetail = q.Incidents[0].Health, q.Incidents[0].Cause
 	}

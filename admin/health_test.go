@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 func TestHealthIsTheWorstTrouble(t *testing.T) {
@@ -31,7 +32,7 @@ func TestHealthIsTheWorstTrouble(t *testing.T) {
 		{func() { info.Status = broker.QueueOff }, api.HealthOff, "A poison message stopped it"},
 	} {
 		c.add()
-		q := api.NewQueue(info)
+		q := convert.Queue(info)
 		q.QueueState = &api.QueueState{RecentDead: recent}
 		if setHealth(&q, &evidence{monitors: []model.MonitorReport{{Plugin: "p", Recess: stalled}}}); q.Health != c.health || q.HealthDetail != c.detail {
 			t.Errorf("got %s, %q; want %s, %q", q.Health, q.HealthDetail, c.health, c.detail)
@@ -52,7 +53,7 @@ func TestWhatHostsCauseIsNotAPluginsOwn(t *testing.T) {
 	} {
 		info := &broker.QueueInfo{QueueSettings: broker.DefaultQueue("t-a", false), Status: broker.QueueActive, At: time.Now()}
 		info.MaxSize, info.QuotaBytes, info.Counts.Ready, info.Counts.Total = 100, 100, 1, 1
-		q := api.NewQueue(info)
+		q := convert.Queue(info)
 		q.QueueState = &api.QueueState{}
 		q.Template = "t-*"
 		if c.monitors != nil {

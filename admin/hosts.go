@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // Hosts returns the hosts that sent a heartbeat recently, by name.
@@ -19,7 +20,7 @@ func (a *Admin) Hosts(ctx context.Context) ([]api.Host, error) {
 		host := api.Host{Name: report.Name, Monitors: []api.HostMonitor{}}
 		for k := range report.Monitors {
 			if m := &report.Monitors[k]; p.InScope(m.Queue) {
-				monitor := api.NewHostMonitor(report.Name, m)
+				monitor := convert.HostMonitor(report.Name, m)
 				monitor.QueueOff = m.Off && isStillOff(m.Queue)
 				host.Monitors = append(host.Monitors, monitor)
 			}
@@ -74,14 +75,14 @@ func (a *Admin) Monitor(ctx context.Context) ([]api.QueueMonitor, error) {
 	if err != nil {
 		return nil, err
 	}
-	monitors := api.MonitorsByQueue(hosts)
+	monitors := convert.MonitorsByQueue(hosts)
 	queues, failed := a.Queues(ctx)
 	var samples []api.QueueMonitor
 	for i := range queues {
 		q := queues[i].Info
 		sample := api.QueueMonitor{
 			Time: api.Time(q.At), Name: q.Name, Status: string(q.Status), Readers: q.Readers, Counts: api.Counts(q.Counts),
-			Activation: api.NewActivation(monitors[q.Name]), Info: q,
+			Activation: convert.Activation(monitors[q.Name]), Info: q,
 		}
 		if len(queues[i].Incidents) > 0 {
 			sample.Incidents = &queues[i].Incidents
@@ -91,7 +92,7 @@ func (a *Admin) Monitor(ctx context.Context) ([]api.QueueMonitor, error) {
 		if len(monitors[path]) == 0 {
 			continue
 		}
-		dead := api.QueueMonitor{Time: api.Time(q.At), Name: path, Status: string(broker.QueueActive), Counts: api.Counts(q.DeadLetters), Activation: api.NewActivation(monitors[path])}
+		dead := api.QueueMonitor{Time: api.Time(q.At), Name: path, Status: string(broker.QueueActive), Counts: api.Counts(q.DeadLetters), Activation: convert.Activation(monitors[path])}
 		if q.Status == broker.QueueDisabled { // any other status leaves dead letters to be received (ES-4)
 			dead.Status = string(q.Status)
 		}

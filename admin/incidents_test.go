@@ -15,6 +15,7 @@ import (
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/diagnose/stranded"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 )
 
@@ -170,7 +171,7 @@ func TestAnIncidentOfDeadLettersLastsWhileTheyNeedAnOperator(t *testing.T) {
 		return fmt.Sprint(q.Incidents)
 	}
 	addDeadLetters(t, a, "signups", "Invalid", 1)
-	_, err = a.EditMessage(ctx, api.EditRequest{Path: api.DeadLetterPath("signups"), SequenceNumber: 1, Body: new([]byte("fixed"))})
+	_, err = a.EditMessage(ctx, api.EditRequest{Path: convert.DeadLetterPath("signups"), SequenceNumber: 1, Body: new([]byte("fixed"))})
 	if must(t, err); incidents("signups", 2) != "[]" {
 		t.Errorf("after an edit: %s", incidents("signups", 2))
 	}

@@ -8,6 +8,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model/convert"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/model/jobhistory"
 	"parley/internal/runner/postgres"
@@ -92,7 +93,7 @@ func (a *Admin) withArchivedInput(ctx context.Context, job api.Job) api.Job {
 		return job
 	}
 	job.Stored.Input = archived.Job.Input
-	whole := api.NewJob(job.Queue, job.Stored)
+	whole := convert.Job(job.Queue, job.Stored)
 	whole.InputKept, whole.Steps, whole.Children, whole.Warnings = new(true), job.Steps, job.Children, job.Warnings
 	return whole
 }
@@ -119,7 +120,7 @@ func (a *Admin) jobFromHistory(ctx context.Context, ref api.JobRef, withSteps bo
 		return api.Job{}, err
 	}
 	stored := &archived.Job
-	job := api.NewJob(ref.Queue, stored)
+	job := convert.Job(ref.Queue, stored)
 	job.InputKept = new(hasInput(stored))
 	if !withSteps || !journal.Exists(stored) {
 		return job, nil
@@ -142,5 +143,5 @@ func (a *Admin) archivedOutput(ctx context.Context, req api.JobOutputRequest, mi
 			return api.JobOutputPage{}, missing
 		}
 	}
-	return api.NewJobOutputPage(archived.Output(req.After)), nil
+	return convert.JobOutputPage(archived.Output(req.After)), nil
 }

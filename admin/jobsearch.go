@@ -15,6 +15,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/model/jobhistory"
 	"parley/internal/text/english"
 )
@@ -71,7 +72,7 @@ func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, use hi
 	found := api.JobSearch{Jobs: make([]api.Job, len(page.Jobs)), Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped, gaps)}
 	found.SearchedSince, found.MoreChildren = api.Time(page.Since), page.MoreChildren
 	for i := range page.Jobs {
-		found.Jobs[i] = api.NewJob(page.Jobs[i].Queue, &page.Jobs[i])
+		found.Jobs[i] = convert.Job(page.Jobs[i].Queue, &page.Jobs[i])
 	}
 	if req.TopLevelFirst {
 		a.countChildren(ctx, found.Jobs)

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // DeadLetterMessage moves a waiting message to the dead-letter queue, even if the queue is OFF. The role operate may move only the message that
@@ -21,11 +22,11 @@ func (a *Admin) DeadLetterMessage(ctx context.Context, req api.DeadLetterMessage
 	if c := req.Changes; c != nil {
 		wanted.Properties, wanted.PropertyTypes, wanted.RemoveProperties = c.Properties, c.PropertyTypes, c.RemoveProperties
 	}
-	s, err := wanted.Broker(broker.ParsePath(req.Path).Entity) // the broker has its own error for a dead-letter queue
+	s, err := convert.StoredSettlement(wanted, broker.ParsePath(req.Path).Entity) // the broker has its own error for a dead-letter queue
 	if err == nil {
 		err = retryWhileLocked(ctx, func() error { return a.broker.DeadLetterMessageWith(ctx, req.Path, req.SequenceNumber, &s) })
 	}
-	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: api.Outcome(model.DeadLettered)}, err
+	return api.MessageRemoved{Path: req.Path, SequenceNumber: req.SequenceNumber, Outcome: convert.Outcome(model.DeadLettered)}, err
 }
 
 func (a *Admin) mayDeadLetter(ctx context.Context, req *api.DeadLetterMessageRequest) error {

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 func TestAFilterNeverWidensToAPurgeOfTheQueue(t *testing.T) {
@@ -15,7 +16,7 @@ func TestAFilterNeverWidensToAPurgeOfTheQueue(t *testing.T) {
 	if _, err := a.PlanPurge(t.Context(), api.PurgeRequest{Path: "orders", Filter: filter}); !errors.Is(err, broker.ErrInvalid) {
 		t.Errorf("a filter on a live queue: %v", err)
 	}
-	plan, err := a.PlanPurge(t.Context(), api.PurgeRequest{Path: api.DeadLetterPath("orders"), Filter: filter})
+	plan, err := a.PlanPurge(t.Context(), api.PurgeRequest{Path: convert.DeadLetterPath("orders"), Filter: filter})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/activity"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 const (
@@ -70,7 +71,7 @@ func (a *Admin) JobFailures(ctx context.Context, job *api.Job) ([]api.PluginFail
 func (a *Admin) failuresOfMessage(ctx context.Context, job *api.Job) ([]api.PluginFailure, error) {
 	path := job.Queue
 	if job.Stored.DeadLettered {
-		path = api.DeadLetterPath(job.Queue)
+		path = convert.DeadLetterPath(job.Queue)
 	}
 	if job.Stored.DeadLettered || !job.Status.Done() {
 		m, err := a.Client().Message(ctx, path, job.SequenceNumber)

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	canary "parley/internal/plugin/rollout"
 	"parley/internal/text/near"
 	"parley/internal/workflow"
@@ -87,7 +88,7 @@ func (a *Admin) PluginVersions(ctx context.Context, plugin string) ([]api.Plugin
 	d.Digest = entry.runs()
 	versions := make([]api.PluginVersion, len(d.History))
 	for i := range d.History {
-		versions[i] = api.NewPluginVersion(&d, &d.History[i])
+		versions[i] = convert.PluginVersion(&d, &d.History[i])
 		if hosts.allReject(versions[i].SHA256) {
 			versions[i].Status = api.RolloutRefused
 		}
@@ -124,7 +125,7 @@ func (a *Admin) trialOf(ctx context.Context, d *model.Deployment) (*api.Trial, e
 		if d.GivenUp == nil {
 			return nil, nil
 		}
-		trial := api.NewTrial(d, &model.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current})
+		trial := convert.Trial(d, &model.Trial{Canary: d.GivenUp.Canary, Current: d.GivenUp.Current})
 		held, err := a.broker.HeldVersions(ctx)
 		trial.Warnings = strandedJobWarnings(d, held)
 		return trial, err
@@ -136,7 +137,7 @@ func (a *Admin) trialOf(ctx context.Context, d *model.Deployment) (*api.Trial, e
 	if onlyDeploys(ctx) {
 		counts.Differences = nil // their names are made of keys in bodies and state
 	}
-	trial := api.NewTrial(d, &counts)
+	trial := convert.Trial(d, &counts)
 	trial.Objection = canary.Objection(&counts)
 	return trial, nil
 }

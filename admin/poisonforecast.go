@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
-	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -32,7 +32,7 @@ func poisonRepair(q *broker.QueueInfo, m *broker.Message) string {
 	}
 	repair := "fix the handler, or have the service compensate and the workflow undone with " + english.Command("message dead-letter %s %s", q.Name, m.SequenceNumber)
 	if q.OnDeadLetter == "park" {
-		repair += " and, " + asManager + english.Command("message delete %s %s", api.DeadLetterPath(q.Name), m.SequenceNumber)
+		repair += " and, " + asManager + english.Command("message delete %s %s", convert.DeadLetterPath(q.Name), m.SequenceNumber)
 	}
 	return repair
 }

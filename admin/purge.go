@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -96,8 +97,8 @@ func (a *Admin) Purge(ctx context.Context, plan api.PurgePlan) (api.Purged, erro
 }
 
 func purgeMatcher(path string, f api.DeadLetterFilter) (*api.Matcher, error) {
-	if !f.IsZero() && !api.IsDeadLetterPath(path) {
-		return nil, broker.ErrInvalid.With("only dead letters can be purged by a filter: use the path %s, or no filter", api.DeadLetterPath(path))
+	if !f.IsZero() && !convert.IsDeadLetterPath(path) {
+		return nil, broker.ErrInvalid.With("only dead letters can be purged by a filter: use the path %s, or no filter", convert.DeadLetterPath(path))
 	}
 	return f.Compile()
 }

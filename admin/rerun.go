@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/workflow/journal"
 )
 
@@ -88,7 +89,7 @@ func (a *Admin) PlanRerun(ctx context.Context, ref api.JobRef, opt api.RerunOpti
 	}
 	if source.lastRerun != nil {
 		source.lastRerun.Result = nil // as in a list
-		plan.LastRerun = new(api.NewJob(ref.Queue, source.lastRerun))
+		plan.LastRerun = new(convert.Job(ref.Queue, source.lastRerun))
 	}
 	return plan, nil
 }
@@ -116,7 +117,7 @@ func (a *Admin) RerunJob(ctx context.Context, ref api.JobRef, opt api.RerunOptio
 	if err != nil {
 		return api.Job{}, err
 	}
-	job := api.NewJob(ref.Queue, &started)
+	job := convert.Job(ref.Queue, &started)
 	if isRepeat := started.UID == source.job.RerunAs; !isRepeat {
 		job.Warnings = source.warnings(rerun, tree)
 	}

@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // Resubmit returns dead letters to their queue, each at most once, and gives a result for each that it tried.
@@ -24,7 +25,7 @@ func (a *Admin) Resubmit(ctx context.Context, req api.ResubmitRequest) ([]api.Re
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
 	err := a.broker.ResubmitEach(ctx, req.Path, req.SequenceNumbers, func(seq int64, r model.Receipt, err error) {
 		req.Progress.Add(1)
-		results = append(results, api.NewResubmitted(seq, r, err))
+		results = append(results, convert.Resubmitted(seq, r, err))
 	})
 	return results, err
 }
@@ -82,7 +83,7 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 	stored := job.Stored
 	err = a.broker.ResubmitMany(ctx, &stored, model.ResubmitOptions{Wanted: wanted, Rate: opt.Rate}, func(seq int64, r model.Receipt, err error) {
 		if opt.Each != nil {
-			opt.Each(api.NewResubmitted(seq, r, err))
+			opt.Each(convert.Resubmitted(seq, r, err))
 		}
 	})
 	*job = newResubmitJob(stored)

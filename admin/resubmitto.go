@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/model/numbering"
 	"parley/internal/model/origin"
 	"parley/internal/workflow/journal"
@@ -18,8 +19,8 @@ import (
 // resubmitElsewhere moves dead letters to req.To. On a Cluster no script reaches both queues, so each is sent and then deleted. The send has an
 // idempotency key, so that a repeat after an interruption stores nothing twice. The deletion fails if Redis may have lost the send.
 func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) ([]api.Resubmitted, error) {
-	path := api.DeadLetterPath(req.Path)
-	if path == api.DeadLetterPath(req.To) && !api.IsDeadLetterPath(req.To) { // that is their own queue
+	path := convert.DeadLetterPath(req.Path)
+	if path == convert.DeadLetterPath(req.To) && !convert.IsDeadLetterPath(req.To) { // that is their own queue
 		req.To = ""
 		return a.Resubmit(ctx, req)
 	}
@@ -48,7 +49,7 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 			return results, err
 		}
 		req.Progress.Add(1)
-		results = append(results, api.NewResubmitted(seq, receipt, err))
+		results = append(results, convert.Resubmitted(seq, receipt, err))
 	}
 	return results, nil
 }

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/model/filter"
 	"parley/internal/text/near"
 )
@@ -23,7 +24,7 @@ func (a *Admin) Rules(ctx context.Context, subscription string) ([]api.Rule, err
 	}
 	rules := make([]api.Rule, len(q.Subscription.Rules))
 	for i, r := range q.Subscription.Rules {
-		rules[i] = api.NewRule(r)
+		rules[i] = convert.Rule(r)
 	}
 	return rules, nil
 }
@@ -95,7 +96,7 @@ func (a *Admin) subscription(ctx context.Context, path string) (*broker.QueueSet
 }
 
 func evaluateRule(r broker.Rule, m *filter.Message, body []byte, dropFailures bool) (api.RuleVerdict, error) {
-	v := api.RuleVerdict{Rule: api.NewRule(r)}
+	v := api.RuleVerdict{Rule: convert.Rule(r)}
 	rule, err := filter.Compile(r)
 	if err != nil {
 		return v, err

@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // Schedules returns the schedules that config files define, sorted by name. SchedulePage also has those that were set at run time.
@@ -19,7 +20,7 @@ func (a *Admin) Schedules(ctx context.Context) ([]api.Schedule, error) {
 	infos, err := a.broker.Schedules(ctx)
 	schedules := make([]api.Schedule, len(infos))
 	for i := range infos {
-		schedules[i] = api.NewSchedule(&infos[i])
+		schedules[i] = convert.Schedule(&infos[i])
 	}
 	return slices.DeleteFunc(schedules, func(s api.Schedule) bool { return !principal(ctx).InScope(s.Queue) }), err
 }
@@ -50,7 +51,7 @@ func (a *Admin) SchedulePage(ctx context.Context, req api.SchedulesRequest) (pag
 	infos, next, err := a.broker.SchedulePage(ctx, req.After, cmp.Or(req.Limit, defaultSchedulePage), include)
 	page = make([]api.Schedule, len(infos))
 	for i := range infos {
-		page[i] = api.NewSchedule(&infos[i])
+		page[i] = convert.Schedule(&infos[i])
 	}
 	return page, next, err
 }
@@ -67,7 +68,7 @@ func (a *Admin) Schedule(ctx context.Context, name string) (api.Schedule, error)
 	if err != nil {
 		return api.Schedule{}, err
 	}
-	return api.NewSchedule(&info), nil
+	return convert.Schedule(&info), nil
 }
 
 // scheduleGuard checks the queue of a schedule, or "" for none, against the scope. Its error does not name the queue.

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -98,7 +99,7 @@ func (a *Admin) selectDeadLetters(ctx context.Context, path string, f api.DeadLe
 		if next := q.At.Add(time.Millisecond); next.After(end) {
 			end = next
 		}
-		for dead, n := range api.DeadLetterCounts(q) {
+		for dead, n := range convert.DeadLetterCounts(q) {
 			if n > 0 && (only.Sub == broker.SubNone || only.Sub == broker.ParsePath(dead).Sub) {
 				s.paths, s.total = append(s.paths, dead), s.total+n
 			}
@@ -136,7 +137,7 @@ func (s *search) add(path, queue string, m *broker.Message) {
 	}
 	s.Newest = append(s.Newest, api.DeadLetterMatch{
 		Path: path, SequenceNumber: m.SequenceNumber, At: api.Time(m.Dead.At), MessageID: english.Truncate(m.MessageID, 128),
-		MessageType: english.Truncate(m.Type, 120), Reason: english.Truncate(m.Dead.Reason, 80), Error: english.Truncate(api.DeadLetterError(m.Dead), 200),
+		MessageType: english.Truncate(m.Type, 120), Reason: english.Truncate(m.Dead.Reason, 80), Error: english.Truncate(convert.DeadLetterError(m.Dead), 200),
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // Sessions returns the sessions of a queue that have messages or state. For a job queue it returns broker.ErrNotForJobs.
@@ -35,7 +36,7 @@ func (a *Admin) SessionState(ctx context.Context, queue, session string) ([]api.
 		return nil, err
 	}
 	state, err := a.broker.SessionState(ctx, queue, session)
-	return api.NewState(state), err
+	return convert.State(state), err
 }
 
 // SetSessionState sets one state value of an unlocked session.

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // secretPrefix lets people and secret scanners recognize a token.
@@ -38,7 +39,7 @@ func (a *Admin) CreateToken(ctx context.Context, req api.CreateTokenRequest) (ap
 	if err != nil {
 		return api.CreatedToken{}, err
 	}
-	return api.CreatedToken{Secret: secret, Token: api.NewToken(&t, t.CreatedAt)}, nil
+	return api.CreatedToken{Secret: secret, Token: convert.Token(&t, t.CreatedAt)}, nil
 }
 
 // RotateToken gives a token a new secret, also after it has expired. The token keeps its role, its scope and its jobs.
@@ -61,7 +62,7 @@ func (a *Admin) RotateToken(ctx context.Context, req api.RotateTokenRequest) (ap
 func newSecret() string { return secretPrefix + strings.ToLower(rand.Text()) }
 
 func tokenWithUses(t *model.AccessToken, now time.Time, uses map[string]time.Time) api.Token {
-	token := api.NewToken(t, now)
+	token := convert.Token(t, now)
 	last, lastOfOld := uses[t.SHA256], time.Time{}
 	for _, earlier := range t.Earlier {
 		if used := uses[earlier.SHA256]; used.After(lastOfOld) {

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // Topics returns all topics, sorted by name.
@@ -31,7 +32,7 @@ func (a *Admin) TopicsAfter(ctx context.Context, after string, most int) ([]api.
 		if err != nil {
 			return nil, err
 		}
-		topics[i] = api.NewTopic(&q, subscriptions[name])
+		topics[i] = convert.Topic(&q, subscriptions[name])
 	}
 	return topics, nil
 }
@@ -49,7 +50,7 @@ func (a *Admin) Topic(ctx context.Context, name string) (api.Topic, error) {
 		return api.Topic{}, broker.ErrUnknownEntity.With("%q is not a topic", name).WithHint(": see parley topic list")
 	}
 	_, subscriptions, err := a.topicNames(ctx)
-	return api.NewTopic(&q, subscriptions[q.Name]), err
+	return convert.Topic(&q, subscriptions[q.Name]), err
 }
 
 // topicNames returns the names of all topics, and of each topic's subscriptions.

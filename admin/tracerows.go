@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/model/sbxml"
 	"parley/internal/text/english"
 )
@@ -151,7 +152,7 @@ func (t *traceTree) run(depth int, key messageKey, r *run) {
 // senderTrace returns the trace id in the traceparent of a message, or "" if it has none.
 func (t *trace) senderTrace(key messageKey) string {
 	if stored := t.stored[key]; len(stored) > 0 {
-		return api.TraceID(&stored[0])
+		return convert.TraceID(&stored[0])
 	}
 	for i := range t.steps {
 		if s := &t.steps[i]; s.Kind == model.StepAttempt && s.Queue == key.queue && s.MessageID == key.id {

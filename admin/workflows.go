@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/runner/native"
 	"parley/internal/workflow"
 	"parley/internal/workflow/journal"
@@ -236,7 +237,7 @@ func withHeldVersions(versions []api.PluginVersion, held []model.HeldVersion, ho
 	for _, h := range held {
 		i := slices.IndexFunc(versions, func(v api.PluginVersion) bool { return v.SHA256 == h.Digest })
 		if runs := hosts.allRun(h.Digest); i < 0 && (runs || h.Jobs > 0) {
-			version := api.NewPluginVersion(&model.Deployment{Plugin: h.Plugin, Digest: h.Digest}, &h.DeployedVersion)
+			version := convert.PluginVersion(&model.Deployment{Plugin: h.Plugin, Digest: h.Digest}, &h.DeployedVersion)
 			if i = len(versions); !runs {
 				version.Status = "held"
 			}

@@ -1,11 +1,6 @@
 package api
 
-import (
-	"cmp"
-
-	"parley/broker"
-	"parley/internal/model"
-)
+import "parley/broker"
 
 // Resubmitted is the result for one dead letter of a resubmit.
 type Resubmitted struct {
@@ -101,14 +96,6 @@ type DeadLetterMatch struct {
 	At             Time   `json:"dead_lettered_time"`
 }
 
-// DeadLetterError returns the text that best explains a dead letter: its description if somebody chose to dead-letter it, else its last error.
-func DeadLetterError(d *broker.DeadLetter) string {
-	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].Outcome == model.OutcomeDeadLettered || d.Reason == model.ReasonEdited {
-		return d.Description
-	}
-	return cmp.Or(d.LastError, d.Description)
-}
-
 // ResubmitRequest resubmits dead letters by sequence number.
 type ResubmitRequest struct {
 	Path            string
@@ -141,19 +128,4 @@ type ResubmitJob struct {
 type ResubmitOptions struct {
 	Rate float64           // messages per second; 0 is unlimited
 	Each func(Resubmitted) // receives the result for each dead letter; may be nil
-}
-
-// NewResubmitted is the result for dead letter seq.
-func NewResubmitted(seq int64, r model.Receipt, err error) Resubmitted {
-	result := Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq, Err: err}
-	if err != nil {
-		e := NewError(err)
-		result.Error = &e
-	}
-	return result
-}
-
-// DeadLetterCounts returns how many dead letters q has, by the paths of its dead-letter queue and its transfer dead-letter queue.
-func DeadLetterCounts(q *broker.QueueInfo) map[string]int64 {
-	return map[string]int64{broker.FormatDeadLetterPath(q.Name): q.Counts.DeadLetter, broker.FormatTransferDeadLetterPath(q.Name): q.Counts.TransferDeadLetter}
 }

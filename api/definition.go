@@ -1,12 +1,6 @@
 package api
 
-import (
-	"cmp"
-	"strings"
-
-	"parley/broker"
-	"parley/internal/model/cronspec"
-)
+import "parley/broker"
 
 // Change is one step of an apply.
 type Change struct {
@@ -18,29 +12,6 @@ type Change struct {
 
 // Definition is a message type, contract, service, priority rule or notification, with the keys of the config file.
 type Definition map[string]any
-
-// NewDefinition converts d.
-func NewDefinition(d broker.Definition) Definition {
-	j := Definition{}
-	if d.Ref().Kind != broker.KindNotification {
-		j["name"] = d.Ref().Name
-	}
-	switch d := d.(type) {
-	case broker.Contract:
-		j["message_types"] = d.Messages
-	case broker.Service:
-		j["queue"], j["contracts"] = d.Queue, append([]string{}, d.Contracts...)
-	case broker.PriorityRule:
-		j["contract"], j["local_service"], j["remote_service"], j["priority"] = d.Contract, d.Local, d.Remote, d.Level
-	case broker.MessageType:
-		j["validation"], j["schemas"] = d.Validation, len(d.Schemas)
-	default:
-		for _, s := range d.Words() {
-			j[strings.ToLower(s.Key)] = s.Value
-		}
-	}
-	return j
-}
 
 // Schedule is a cron schedule with its last and next runs.
 type Schedule struct {
@@ -66,22 +37,6 @@ type Schedule struct {
 	PropertyTypes map[string]string `json:"property_types,omitempty"` // as in Message
 
 	Info *broker.ScheduleInfo `json:"-"`
-}
-
-// NewSchedule converts s.
-func NewSchedule(s *broker.ScheduleInfo) Schedule {
-	runs := []Time{}
-	for _, at := range s.Runs {
-		runs = append(runs, Time(at))
-	}
-	var m Message
-	m.addProperties(&broker.Message{Properties: s.Properties, PropertyTypes: s.PropertyTypes})
-	return Schedule{
-		Name: s.Name, Cron: s.Cron, Zone: s.Zone, To: s.To, Type: s.Type, Queue: s.Queue, Paused: s.Paused,
-		LastRun: Time(s.Last), NextRun: Time(s.Next), Runs: runs, Body: s.Body,
-		Overlap: cmp.Or(s.Overlap, broker.OverlapAllow), SkippedRuns: s.Skipped, MissedRuns: s.Missed, Warning: cronspec.Warning(s.Cron),
-		Runtime: s.Runtime, Properties: m.Properties, PropertyTypes: m.PropertyTypes, Info: s,
-	}
 }
 
 // SchedulesRequest selects one page of schedules, in the order of their names.

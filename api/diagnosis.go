@@ -44,16 +44,6 @@ type AuditSummary struct {
 	Unsettled     []string `json:"unsettled"`
 }
 
-// NewAuditSummary summarizes r.
-func NewAuditSummary(r broker.AuditReport) AuditSummary {
-	return AuditSummary{r.Queues, r.Messages, r.Conversations, len(r.Differences), len(r.Repaired), append([]string{}, r.Unsettled...)}
-}
-
-// NewAuditDifference converts d. outcome is "wrong" or "repaired".
-func NewAuditDifference(d broker.Difference, outcome string) AuditDifference {
-	return AuditDifference{d.Queue, d.Rule, d.Want, d.Got, outcome}
-}
-
 // Levels of a Finding.
 const (
 	LevelOK      = "ok"

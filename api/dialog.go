@@ -50,22 +50,6 @@ func (e Endpoint) GroupName() string {
 	return e.ConversationGroupID
 }
 
-// NewEndpoint converts e.
-func NewEndpoint(e *broker.Endpoint) Endpoint {
-	j := Endpoint{
-		ConversationHandle: e.Handle, ConversationID: e.ConversationID, ConversationGroupID: e.Group, State: string(e.State),
-		StateDescription: e.State.Description(), Queue: e.Queue, ServiceName: e.Service, FarServiceName: e.FarService,
-		FarHandle: e.FarHandle, Contract: e.Contract, IsInitiator: e.Initiator, Priority: e.Priority,
-		CreatedTime: Time(e.CreatedAt), ExpiresAt: Time(e.ExpiresAt), ClosedTime: Time(e.ClosedAt),
-		TimerDue: Time(e.TimerDue), TimerCron: e.TimerCron,
-		Waiting: e.Waiting, InTransmission: e.InTransmission, Skipped: e.Skipped, UnansweredSince: Time(e.UnansweredSince),
-	}
-	if !e.Ended() {
-		j.NextSend, j.NextReceive = &e.NextSend, &e.NextReceive
-	}
-	return j
-}
-
 // DialogEnded is the result of ending a conversation.
 type DialogEnded struct {
 	ConversationHandle string `json:"conversation_handle"`
@@ -78,11 +62,6 @@ type Timer struct {
 	ConversationHandle string `json:"conversation_handle"`
 	TimerDue           Time   `json:"timer_due"` // null: no timer
 	TimerCron          string `json:"timer_cron"`
-}
-
-// NewTimer returns the timer of e.
-func NewTimer(e *broker.Endpoint) Timer {
-	return Timer{e.Handle, Time(e.TimerDue), e.TimerCron}
 }
 
 // Dialog is a conversation: the requested side, the far side, and the worst failure on either.
@@ -127,61 +106,4 @@ type WaitingMessage struct {
 	RollbackCount         int    `json:"rollback_count"`
 	LastError             string `json:"last_error"`
 	TraceID               string `json:"trace_id"`
-}
-
-// NewDialog converts a conversation. The requested side comes first in sides.
-func NewDialog(sides []broker.DialogSide) Dialog {
-	j := Dialog{DialogSide: newDialogSide(&sides[0]), Sides: sides}
-	if near := &sides[0]; near.JobID != "" {
-		j.Job = &JobRef{Queue: near.JobQueue, ID: near.JobID, UID: near.JobUID}
-	}
-	if len(sides) > 1 {
-		far := newDialogSide(&sides[1])
-		j.FarSide = &far
-	}
-	for i := range sides {
-		for _, list := range [][]broker.Message{sides[i].Messages, sides[i].Transit} {
-			for k := range list {
-				j.worst(&list[k])
-			}
-		}
-	}
-	for i := range sides {
-		if j.TraceID == "" {
-			j.TraceID = sides[i].TraceID
-		}
-	}
-	return j
-}
-
-// worst records m's error and trace if it has failed more often than earlier messages.
-func (j *Dialog) worst(m *broker.Message) {
-	if j.TraceID == "" || m.DeliveryCount > j.Attempts {
-		j.TraceID = TraceID(m)
-	}
-	if m.LastError != "" && (j.LastError == "" || m.DeliveryCount > j.Attempts) {
-		j.LastError = m.LastError
-	}
-	j.Attempts = max(j.Attempts, m.DeliveryCount)
-}
-
-// newDialogSide converts s.
-func newDialogSide(s *broker.DialogSide) DialogSide {
-	return DialogSide{
-		NewEndpoint(&s.Endpoint), string(s.QueueStatus), append([]int64{}, s.ParkedBy...), NewState(s.GroupState), newWaitingMessages(s.Messages),
-		Transmission{s.InTransmission, s.TransmitStatus, Time(s.NextTry), newWaitingMessages(s.Transit)},
-	}
-}
-
-// newWaitingMessages converts messages, without their bodies.
-func newWaitingMessages(messages []broker.Message) []WaitingMessage {
-	list := make([]WaitingMessage, 0, len(messages))
-	for i := range messages {
-		m := &messages[i]
-		list = append(list, WaitingMessage{
-			m.SequenceNumber, m.MessageSeq, m.MessageID, m.Type, string(m.Status), Time(m.EnqueuedAt), m.DeliveryCount, m.PoisonCount,
-			m.LastError, TraceID(m),
-		})
-	}
-	return list
 }

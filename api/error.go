@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"strings"
 
 	"parley/broker"
 )
@@ -20,34 +19,3 @@ var ErrInterrupted = errors.New("interrupted before it was done")
 
 // invalid returns broker.ErrInvalid with a specific text.
 func invalid(format string, args ...any) error { return broker.ErrInvalid.With(format, args...) }
-
-// NewError converts err. Unlike err.Error(), its Message includes remedies that name flags of the command line.
-func NewError(err error) Error {
-	e := Error{Code: "Failed", Message: withFlags(err), Exit: broker.ExitCode(err)}
-	var known *broker.Error
-	switch {
-	case errors.As(err, &known):
-		e.Code, e.Number = known.Reason, known.Number
-	case errors.Is(err, ErrInterrupted):
-		e.Code = "Interrupted"
-	}
-	return e
-}
-
-// withFlags returns the text of err for the command line.
-func withFlags(err error) string {
-	var reworded interface {
-		error
-		WithFlags() string
-	}
-	var known *broker.Error
-	switch {
-	case errors.As(err, &reworded):
-		return strings.Replace(err.Error(), reworded.Error(), reworded.WithFlags(), 1)
-	case errors.As(err, &known):
-		whole := *known
-		whole.Hint = "" // so that Error omits nothing
-		return strings.Replace(err.Error(), known.Error(), whole.Error(), 1)
-	}
-	return err.Error()
-}

@@ -3,8 +3,6 @@ package api
 import (
 	"strconv"
 	"strings"
-
-	"parley/broker"
 )
 
 // RateLimit limits the deliveries of a queue across all hosts and receivers.
@@ -26,22 +24,6 @@ type KeyBacklog struct {
 	Key      string `json:"key"` // "": messages without the property
 	Waiting  int64  `json:"waiting"`
 	InFlight int64  `json:"in_flight"`
-}
-
-func (j *Queue) setFlowControl(q *broker.QueueInfo) {
-	j.Compression, j.FairKeys = q.Compression, q.FairKeys
-	if !q.NextToken.IsZero() {
-		j.NextToken = new(Time(q.NextToken))
-	}
-	if l := q.RateLimit; l != (broker.RateLimit{}) {
-		j.RateLimit = &RateLimit{l.Rate.String(), l.Burst}
-	}
-	if f := q.Fairness; f.Key != "" {
-		j.Fairness = &Fairness{f.Key, f.MaxConcurrency, f.Rate.String(), f.Burst}
-	}
-	for _, k := range q.LargestKeys {
-		j.LargestKeys = append(j.LargestKeys, KeyBacklog(k))
-	}
 }
 
 // DeliveryLimits describes the settings that hold back ready messages, such as "50/s and 5 in flight per key", or returns "".

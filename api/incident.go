@@ -1,7 +1,5 @@
 package api
 
-import "slices"
-
 // Incident is something that needs an operator. The console's overview and parley monitor list the same ones.
 type Incident struct {
 	Health  string `json:"health"`  // how bad it is: one of the Health constants
@@ -16,17 +14,3 @@ type Incident struct {
 
 // StopsWork reports whether nothing moves until it is repaired.
 func (i Incident) StopsWork() bool { return i.Health == HealthOff || i.Health == HealthBlocked }
-
-// SortIncidents puts the system's before those that are a plugin's own, the worst of each first, and otherwise keeps their order.
-func SortIncidents(incidents []Incident) {
-	worstFirst := []string{HealthOff, HealthBlocked, HealthDisabled, HealthNoHost, HealthLagging, HealthFailing, HealthLowMemory, HealthUnknown}
-	rank := func(i Incident) int {
-		if i.IsPluginsOwn {
-			return len(worstFirst) + slices.Index(worstFirst, i.Health)
-		}
-		return slices.Index(worstFirst, i.Health)
-	}
-	slices.SortStableFunc(incidents, func(a, b Incident) int {
-		return rank(a) - rank(b)
-	})
-}

@@ -3,10 +3,6 @@ package api
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
-	"strings"
-	"time"
-	"unicode/utf8"
 
 	"parley/broker"
 )
@@ -93,47 +89,6 @@ func (e *JobError) String() string {
 	return e.Code + ": " + e.Message
 }
 
-// NewJob converts a job of queue.
-func NewJob(queue string, j *broker.Job) Job {
-	job := Job{
-		JobRef: JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
-		SequenceNumber: j.SequenceNumber, Retryable: (!j.Cancelling || j.Version != "") && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
-		After: j.After, AlsoCancelled: j.AlsoCancelled, TraceID: j.TraceID, Version: j.Version, EndedBy: j.EndedBy, WaitsFor: j.WaitsFor, Stored: j,
-		CreatedTime: Time(j.CreatedAt), ScheduledTime: Time(j.DueAt), StartedTime: Time(j.StartedAt), FinishedTime: Time(j.FinishedAt),
-	}
-	if j.ParentID != "" {
-		job.Parent = &JobRef{Queue: j.ParentQueue, ID: j.ParentID}
-	}
-	if job.Archived = j.Archived; j.IgnoredSignals > 0 {
-		job.Warnings = []string{fmt.Sprintf("it is no workflow, so it never read the signals that it got (%d)", j.IgnoredSignals)}
-	}
-	if j.EarlyCancel != nil {
-		job.Warnings = append(job.Warnings, earlyCancelText(j.EarlyCancel, j.CreatedAt))
-	}
-	job.Priority, job.RerunOf, job.RerunFrom, job.RerunAs = j.Priority, j.RerunOf, j.RerunFrom, j.RerunAs
-	if j.Input != nil {
-		var start Message
-		start.addProperties(j.Input)
-		job.MessageType, job.Properties = j.Input.Type, start.Properties
-		if len(j.Input.Body) > 0 {
-			job.Input, job.InputBase64 = jobData(j.Input.Body)
-		}
-	}
-	job.Progress, job.ProgressBase64 = jobData(j.Progress)
-	job.Result, job.ResultBase64 = jobData(j.Result)
-	if j.ResultIsText && j.Result != nil {
-		job.Result, _ = json.Marshal(string(j.Result)) // a string always encodes
-	}
-	if j.Error != "" || j.Reason != "" {
-		job.Error = &JobError{Code: j.Reason, Message: j.Error}
-		if n := len(j.Attempts); j.Reason == "" && n > 0 {
-			job.Error.Code = j.Attempts[n-1].Outcome
-		}
-		job.Error.Message = strings.TrimPrefix(j.Error, job.Error.Code+": ")
-	}
-	return job
-}
-
 // DecodeResult decodes the result with encoding/json. It returns broker.ErrJobStatus, with the job's error, unless the job has completed.
 func (j *Job) DecodeResult(v any) error {
 	switch {
@@ -149,42 +104,6 @@ func (j *Job) DecodeResult(v any) error {
 		return json.Unmarshal(j.Stored.Result, v)
 	}
 	return err
-}
-
-// maxJobDataDepth keeps a job within what common JSON parsers read. Deeper data is shown as a string.
-const maxJobDataDepth = 100
-
-func jobData(data []byte) (value json.RawMessage, binary []byte) {
-	switch {
-	case data == nil:
-		return nil, nil
-	case !utf8.Valid(data):
-		return nil, data
-	case json.Valid(data) && jsonDepth(data) <= maxJobDataDepth:
-		return data, nil
-	}
-	value, _ = json.Marshal(string(data)) // a string always encodes
-	return value, nil
-}
-
-// jsonDepth returns how deeply valid JSON is nested.
-func jsonDepth(text []byte) (deepest int) {
-	depth, quoted := 0, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '[' || c == '{':
-			depth++
-			deepest = max(deepest, depth)
-		case c == ']' || c == '}':
-			depth--
-		}
-	}
-	return deepest
 }
 
 // JobsRequest lists the jobs of a queue, newest first.
@@ -237,32 +156,10 @@ type FinishedJobs struct {
 	EvictedEarly map[string]int64 `json:"evicted_early"`        // jobs ever deleted before their retention, by the setting that caused it
 }
 
-func newJobSettings(s broker.JobSettings) *JobSettings {
-	if !s.On() {
-		return nil
-	}
-	settings := &JobSettings{Retention: s.Retention.String(), MaxFinished: s.MaxFinished, MaxWait: s.MaxWait.String(), KeepInput: !s.DropInput, MaxFinishedBytes: s.FinishedByteLimit()}
-	if s.History.Database != "" {
-		settings.HistoryDatabase, settings.HistoryKeep = s.History.Database, s.History.Keep.String()
-	}
-	return settings
-}
-
 // JobOwner returns the SendOptions.JobOwner of the principal's sends. Only the role send has one, because it sees only the jobs that it started.
 func (p Principal) JobOwner() string {
 	if p.Role != RoleSend {
 		return ""
 	}
 	return p.ID
-}
-
-func earlyCancelText(c *broker.EarlyCancel, created time.Time) string {
-	who := "a handler"
-	if c.MessageID != "" {
-		who = fmt.Sprintf("the handler of message %q", c.MessageID)
-	}
-	if c.Queue != "" {
-		who += fmt.Sprintf(" on queue %q", c.Queue)
-	}
-	return fmt.Sprintf("%s cancelled this id %v before the job was started; if that was meant for an earlier job, start this one again", who, created.Sub(c.At))
 }

@@ -2,10 +2,8 @@ package api
 
 import (
 	"time"
-	"unicode/utf8"
 
 	"parley/broker"
-	"parley/internal/model"
 )
 
 // JobOutput is one event of a job's output.
@@ -34,26 +32,4 @@ type JobOutputPage struct {
 	Events   []JobOutput `json:"items" nullable:"false"`
 	Position string      `json:"position"` // resumes after this page, also an empty one
 	More     bool        `json:"has_more"` // further events are stored
-}
-
-// NewJobOutputPage converts a page.
-func NewJobOutputPage(stored model.JobOutputPage) JobOutputPage {
-	page := JobOutputPage{Events: make([]JobOutput, len(stored.Events)), Position: stored.Position, More: stored.More}
-	for i, e := range stored.Events {
-		event := JobOutput{Type: e.Type, Position: e.Position, Attempt: e.Attempt}
-		switch e.Type {
-		case broker.OutputAttempt:
-			event.Step = e.Data
-		case broker.OutputTruncated:
-			event.Reason = e.Data
-		case broker.OutputEnd:
-			event.Status = broker.JobStatus(e.Data)
-		case broker.OutputChunk:
-			if event.Text = e.Data; !utf8.ValidString(e.Data) {
-				event.Base64 = []byte(e.Data)
-			}
-		}
-		page.Events[i] = event
-	}
-	return page
 }

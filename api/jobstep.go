@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"encoding/json"
 
 	"parley/broker"
@@ -41,17 +40,6 @@ const (
 	ConversationEnded  = "ended"
 	ConversationFailed = "failed"
 )
-
-// maxStepResult keeps the timeline of a long workflow small.
-const maxStepResult = 1 << 10
-
-// SetResult sets Result as a Job's is set, unless data is large or binary.
-func (s *JobStep) SetResult(data []byte) {
-	if len(data) > 0 && len(data) <= maxStepResult {
-		s.Result, _ = jobData(data)
-		s.Result = bytes.ReplaceAll(s.Result, []byte("\r\r"), nil) // white space that marks a Date for JavaScript
-	}
-}
 
 // Signal is a named value for a workflow: Name, a Body that is JSON or empty, and optionally a Key that makes it idempotent.
 type Signal = broker.JobSignal

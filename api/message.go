@@ -2,8 +2,6 @@ package api
 
 import (
 	"encoding/base64"
-	"strings"
-	"unicode/utf8"
 
 	"parley/broker"
 )
@@ -70,28 +68,10 @@ type Attempt struct {
 	TraceID string `json:"trace_id"`
 }
 
-// newAttempts converts a message's attempt history.
-func newAttempts(all []broker.Attempt) []Attempt {
-	var out []Attempt
-	for _, a := range all {
-		out = append(out, Attempt{Time(a.At), a.Host, a.Outcome, a.Text, a.Digest, a.TraceID})
-	}
-	return out
-}
-
 // RawField is one field of a stream entry that another program wrote.
 type RawField struct {
 	Name  []byte `json:"name_base64"`
 	Value []byte `json:"value_base64"`
-}
-
-// rawFields pairs the names and values of the raw fields.
-func rawFields(raw [][]byte) []RawField {
-	var out []RawField
-	for i := 1; i < len(raw); i += 2 {
-		out = append(out, RawField{raw[i-1], raw[i]})
-	}
-	return out
 }
 
 // Lock holds the fields of a message that is received and not yet settled.
@@ -101,38 +81,6 @@ type Lock struct {
 	Traceparent string `json:"traceparent,omitempty"` // of this attempt's span, the parent for the consumer's spans
 
 	Path string `json:"-"` // where the message was received
-}
-
-// NewMessage converts m. The body is always present as base64, and also as text if it is valid UTF-8.
-func NewMessage(m *broker.Message) Message {
-	j := Message{
-		SequenceNumber: m.SequenceNumber, MessageID: m.MessageID, SessionID: m.SessionID, MessageType: m.Type,
-		ConversationHandle: m.Conversation, ConversationGroupID: m.Group, MessageSequenceNumber: m.MessageSeq,
-		ServiceName: m.Service, FarServiceName: m.FarService, Contract: m.Contract, Validation: m.Validation,
-		Priority: m.Priority, Status: string(m.Status), EnqueuedTime: Time(m.EnqueuedAt), ExpiresAt: Time(m.ExpiresAt),
-		ScheduledTime: dueTime(m), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
-		StandardProperties: StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
-	}
-	j.Stored = m
-	j.addProperties(m)
-	if m.Holder != nil {
-		h := newHolder(m.Holder)
-		j.HeldBy = &h
-	}
-	j.Parked = m.Parked
-	if utf8.Valid(m.Body) {
-		body := string(m.Body)
-		j.Body = &body
-	}
-	j.AttemptHistory = newAttempts(m.Attempts)
-	if d := m.Dead; d != nil {
-		j.AttemptHistory = newAttempts(d.Attempts)
-		j.DeadLetter, j.LastError = &DeadLetter{d.Reason, d.Description, d.Source, d.Target, Time(d.At), "", rawFields(d.Raw), d.Parks}, d.LastError
-		if d.TTL > 0 {
-			j.TimeToLive = d.TTL.String()
-		}
-	}
-	return j
 }
 
 // Bytes returns the body.
@@ -150,14 +98,6 @@ type RetainedMessage struct {
 	Message
 }
 
-// TraceID returns the trace id in m's traceparent property, or "".
-func TraceID(m *broker.Message) string {
-	if parts := strings.Split(m.Properties["traceparent"], "-"); len(parts) >= 4 && len(parts[1]) == 32 {
-		return parts[1]
-	}
-	return ""
-}
-
 // Holder is a host or receiver that has locked messages.
 type Holder struct {
 	Name     string `json:"name"`
@@ -165,19 +105,6 @@ type Holder struct {
 	Messages int64  `json:"messages"`
 	Since    Time   `json:"since"`
 	Until    Time   `json:"until"` // a running host keeps renewing it
-}
-
-// newHolder converts h.
-func newHolder(h *broker.Holder) Holder {
-	return Holder{h.Name, HolderKind(h), h.Messages, Time(h.Since), Time(h.Until)}
-}
-
-// HolderKind returns "host" for a host, and "client" for a receiver with lock tokens.
-func HolderKind(h *broker.Holder) string {
-	if h.Host {
-		return "host"
-	}
-	return "client"
 }
 
 // StandardProperties are the Service Bus header fields. Unset ones are empty.
@@ -189,26 +116,4 @@ type StandardProperties struct {
 	ReplyToSessionID string `json:"reply_to_session_id"`
 	Subject          string `json:"subject"`
 	To               string `json:"to"`
-}
-
-// addProperties copies user and system properties to j.
-func (j *Message) addProperties(m *broker.Message) {
-	j.Properties, j.PropertiesBase64, j.PropertyTypes = map[string]any{}, map[string][]byte{}, map[string]string{}
-	for k, text := range m.Properties {
-		if t := m.PropertyTypes[k]; t != broker.PropertyText {
-			j.PropertyTypes[k] = t.String()
-		}
-		if v, ok := m.PropertyJSON(k); ok {
-			j.Properties[k] = v
-		} else {
-			j.PropertiesBase64[k] = []byte(text)
-		}
-	}
-}
-
-func dueTime(m *broker.Message) Time {
-	if m.WaitsWithoutDeadline() {
-		return Time{}
-	}
-	return Time(m.ScheduledAt)
 }

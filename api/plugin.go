@@ -1,10 +1,7 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -61,30 +58,6 @@ type PluginVersion struct {
 func (v PluginVersion) ShortCommit() string {
 	hash := strings.TrimSuffix(v.Commit, "-dirty")
 	return hash[:min(12, len(hash))] + v.Commit[len(hash):]
-}
-
-// NewPluginVersion converts version v of deployment d.
-func NewPluginVersion(d *model.Deployment, v *model.DeployedVersion) PluginVersion {
-	status, promotedBy := "kept", ""
-	if v.Refused {
-		status = RolloutRefused
-	}
-	if v.Aborted {
-		status = "aborted"
-	}
-	if v.Promotion != nil {
-		promotedBy = v.Promotion.Client
-	}
-	switch v.Digest {
-	case d.Digest:
-		status = "runs"
-	case d.Canary.Digest:
-		status = "canary"
-	case d.Shadow:
-		status = "shadow"
-	}
-	switched := cmp.Or(v.Switch, &model.Switch{})
-	return PluginVersion{d.Plugin, v.Digest, status, Time(v.DeployedAt()), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy, switched.Client, Time(switched.Time)}
 }
 
 // Plugin is a plugin with its deployed version and its hosts.
@@ -149,32 +122,6 @@ type FieldDifference struct {
 	Count          int64  `json:"different"`
 	Queue          string `json:"queue"`
 	SequenceNumber int64  `json:"sequence_number"`
-}
-
-// NewTrial returns the trial of d, with the most frequent difference first.
-func NewTrial(d *model.Deployment, counts *model.Trial) *Trial {
-	j := Trial{
-		Plugin: d.Plugin, SHA256: d.OnTrial(), Status: "canary", Share: d.Canary.Share, Units: counts.Canary.Units, Failed: counts.Canary.Failed,
-		Kept: d.Digest, KeptUnits: counts.Current.Units, KeptFailed: counts.Current.Failed, Waiting: counts.Waiting,
-		Requests: counts.CanaryRequests.Units, Unanswered: counts.CanaryRequests.Failed,
-		KeptRequests: counts.CurrentRequests.Units, KeptUnanswered: counts.CurrentRequests.Failed,
-		Compared: counts.Compared, Different: counts.Different, LeftOut: counts.LeftOut, Differences: []FieldDifference{},
-		Discarded: counts.Canary.Discarded, FailedPairs: counts.Canary.FailedPairs + counts.Current.FailedPairs, Deadline: Time(d.TrialDeadline),
-		FailedAlong: counts.Canary.FailedAlong, KeptFailedAlong: counts.Current.FailedAlong,
-	}
-	switch {
-	case j.SHA256 == "":
-		j.Status, j.SHA256 = "given_up", d.GivenUp.Digest
-		j.Objection = d.GivenUp.Reason
-	case d.Shadow != "":
-		j.Status = "shadow"
-	}
-	for _, name := range slices.Sorted(maps.Keys(counts.Differences)) {
-		f := counts.Differences[name]
-		j.Differences = append(j.Differences, FieldDifference{name, f.Count, f.Queue, f.SequenceNumber})
-	}
-	slices.SortStableFunc(j.Differences, func(a, b FieldDifference) int { return int(b.Count - a.Count) })
-	return &j
 }
 
 // Text summarizes j; "" for nil.

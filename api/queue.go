@@ -1,23 +1,12 @@
 package api
 
-import (
-	"parley/broker"
-	"parley/internal/model"
-)
+import "parley/broker"
 
 // BlockedTask is a maintenance task that cannot make progress.
 type BlockedTask struct {
 	Task   string `json:"task"`
 	Reason string `json:"reason"`
 	Since  Time   `json:"since"`
-}
-
-func newBlockedTasks(q *broker.QueueInfo) []BlockedTask {
-	var tasks []BlockedTask
-	for _, t := range q.Blocked {
-		tasks = append(tasks, BlockedTask{t.Task, t.Reason, Time(t.Since)})
-	}
-	return tasks
 }
 
 // Queue is a queue or subscription with its settings and counts.
@@ -137,59 +126,6 @@ type TransmissionTarget struct {
 	NextTry Time   `json:"next_try"`
 }
 
-// NewQueue converts q. It leaves QueueState nil; see NewQueueState.
-func NewQueue(q *broker.QueueInfo) Queue {
-	j := Queue{
-		Info: q,
-		Name: q.Name, Status: string(q.Status), Counts: Counts(q.Counts), Retention: q.Retention, Archive: q.Archive,
-		Poison:       PoisonHandling{broker.OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
-		MaxDelivery:  q.MaxDelivery,
-		Retry:        RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
-		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
-		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, SkipReplicas: q.SkipReplicas, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
-		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
-		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
-		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,
-		EntriesLost: q.EntriesLost, Open: q.Open, Ended: q.Ended, Transmission: []TransmissionTarget{}, ParkedGroups: q.Parked, Parked: []ParkedGroup{},
-	}
-	if j.ArchiveIn = q.ArchiveDatabase; q.ArchiveRetention > 0 {
-		j.KeepArchive = q.ArchiveRetention.String()
-	}
-	if q.Subscription != nil {
-		j.Rules = []Rule{}
-		for _, r := range q.Subscription.Rules {
-			j.Rules = append(j.Rules, NewRule(r))
-		}
-	}
-	for _, g := range q.ParkedFirst {
-		j.Parked = append(j.Parked, ParkedGroup(g))
-	}
-	for _, r := range q.DeadReasons {
-		j.Reasons = append(j.Reasons, ReasonCount(r))
-	}
-	if q.ExpectedDuration > 0 {
-		j.ExpectedDuration = q.ExpectedDuration.String()
-	}
-	if q.WaitOnFullTarget {
-		j.OnFullTarget = "wait"
-	}
-	j.setFlowControl(q)
-	j.Jobs = newJobSettings(q.Jobs)
-	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
-	for _, t := range q.Transmit {
-		j.Transmission = append(j.Transmission, TransmissionTarget{t.Target, t.Waiting, t.Status, Time(t.NextTry)})
-	}
-	return j
-}
-
-// FirstFailureLimit returns the limit that acts first. On a tie dead-lettering wins, because it keeps the queue running.
-func FirstFailureLimit(q *broker.QueueSettings) FailureLimit {
-	if q.Poison.On && q.Poison.Rollbacks < q.MaxDelivery {
-		return FailureLimit{"poison_message_handling", q.Poison.Rollbacks}
-	}
-	return FailureLimit{"max_delivery_count", q.MaxDelivery}
-}
-
 // Purged is the result of a purge.
 type Purged struct {
 	Queue  string `json:"queue"`
@@ -272,22 +208,4 @@ type Disabled struct {
 	MessageID      *string `json:"message_id"`
 	LastError      *string `json:"last_error"`
 	IfEnabled      string  `json:"if_enabled,omitempty"` // what further failures of that message would do; not in lists
-}
-
-// NewQueueState builds the state of q. serving lists the hosts for each path. It leaves the health empty.
-func NewQueueState(q *broker.QueueInfo, serving map[string][]string) *QueueState {
-	s := QueueState{
-		Oldest: Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),
-		HeldBy: []Holder{}, WaitingSince: Time(q.WaitingSince), Expired: q.Expired,
-	}
-	if d := q.Disabled; d != nil {
-		s.Disabled = &Disabled{Since: Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}
-		if d.Reason == model.DisabledByPoison {
-			s.Disabled.SequenceNumber, s.Disabled.MessageID, s.Disabled.LastError = &d.SequenceNumber, &d.MessageID, &d.LastError
-		}
-	}
-	for i := range q.Holders {
-		s.HeldBy = append(s.HeldBy, newHolder(&q.Holders[i]))
-	}
-	return &s
 }

@@ -1,7 +1,5 @@
 package api
 
-import "parley/internal/model"
-
 // Receipt confirms that a message is stored.
 type Receipt struct {
 	SequenceNumber int64  `json:"sequence_number"`
@@ -44,32 +42,4 @@ type BatchReceipt struct {
 	Last       int64  `json:"last_sequence_number"`
 
 	Lines int `json:"-"` // every line up to this one was accepted
-}
-
-// Outcome names the result of a settlement.
-func Outcome(c model.Consequence) string {
-	switch c {
-	case model.Committed:
-		return "completed"
-	case model.RolledBack:
-		return "abandoned"
-	case model.DeadLettered:
-		return "dead_lettered"
-	case model.QueueTurned:
-		return "queue_disabled"
-	case model.Released:
-		return "released"
-	case model.Refused:
-		return "refused"
-	case model.Postponed:
-		return "postponed"
-	case model.Deferred:
-		return "deferred"
-	}
-	return "lost"
-}
-
-// NewReceipt converts r.
-func NewReceipt(r model.Receipt) Receipt {
-	return Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate, Unrouted: r.Unrouted}
 }

@@ -73,15 +73,6 @@ type MessagePage struct {
 	Skipped  Skipped   `json:"skipped,omitzero"`
 }
 
-// NewMessagePage builds a page from up to size+1 messages. The extra one only marks where the next page starts.
-func NewMessagePage(messages []Message, size int, skipped Skipped) MessagePage {
-	page := MessagePage{Messages: append([]Message{}, messages[:min(size, len(messages))]...), Skipped: skipped}
-	if len(messages) > size {
-		page.Next = messages[size].SequenceNumber
-	}
-	return page
-}
-
 // EditRequest replaces a waiting message or a dead letter with a changed copy. Unset fields keep their values.
 type EditRequest struct {
 	Path             string

@@ -1,13 +1,5 @@
 package api
 
-import (
-	"maps"
-	"slices"
-	"unicode/utf8"
-
-	"parley/broker"
-)
-
 // Session is a session that has messages or state.
 type Session struct {
 	Session   string `json:"session_id"`
@@ -24,18 +16,6 @@ type SessionState struct {
 	Key         string  `json:"state_key"`
 	Value       *string `json:"state_value,omitempty"` // absent when it is not UTF-8
 	ValueBase64 []byte  `json:"state_value_base64"`
-}
-
-// NewState converts the state of a session or a conversation group, and sorts it by key.
-func NewState(state broker.GroupState) []SessionState {
-	values := make([]SessionState, len(state))
-	for i, key := range slices.Sorted(maps.Keys(state)) {
-		values[i] = SessionState{Key: key, ValueBase64: state[key]}
-		if text := string(state[key]); utf8.ValidString(text) {
-			values[i].Value = &text
-		}
-	}
-	return values
 }
 
 // SessionStateChanged is the result of setting or clearing session state.

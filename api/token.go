@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/internal/model"
 )
 
 // Role is the set of permissions that an access token allows.
@@ -216,19 +215,4 @@ type Token struct {
 type CreatedToken struct {
 	Secret string `json:"token"`
 	Token
-}
-
-// NewToken converts t. now is the broker's clock.
-func NewToken(t *model.AccessToken, now time.Time) Token {
-	holder := Principal{Name: t.Name, Role: Role(t.Role), Scopes: append([]string{}, t.Scopes...), WeakerRoles: t.WeakerRoles, Plugins: t.Plugins}
-	j := Token{Principal: holder, CreatedTime: Time(t.CreatedAt), CreatedBy: t.CreatedBy, ExpiresAt: Time(t.ExpiresAt), Status: "active"}
-	for _, earlier := range t.Earlier {
-		if earlier.ExpiresAt.After(now) && earlier.ExpiresAt.After(j.OldSecretExpiresAt.Time()) {
-			j.OldSecretExpiresAt = Time(earlier.ExpiresAt)
-		}
-	}
-	if t.Expired(now) {
-		j.Status = "expired"
-	}
-	return j
 }

@@ -19,20 +19,12 @@ type Topic struct {
 	Info *broker.QueueInfo `json:"-"`
 }
 
-// NewTopic converts q, which must be a topic.
-func NewTopic(q *broker.QueueInfo, subscriptions []string) Topic {
-	return Topic{q.Name, string(q.Status), Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect, q.Compression, q}
-}
-
 // Rule is a subscription rule.
 type Rule struct {
 	Rule   string `json:"rule"`
 	Filter string `json:"filter"`
 	Action string `json:"rule_action"`
 }
-
-// NewRule converts r.
-func NewRule(r broker.Rule) Rule { return Rule{r.Name, FilterText(r), r.Action} }
 
 // RuleVerdict is the result of evaluating one rule against a message.
 type RuleVerdict struct {
@@ -43,10 +35,4 @@ type RuleVerdict struct {
 
 	MakesCopy       bool `json:"-"`
 	MakesDeadLetter bool `json:"-"`
-}
-
-// FilterText returns the rule's condition without its action.
-func FilterText(r broker.Rule) string {
-	r.Action = ""
-	return r.String()
 }

@@ -7,6 +7,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // BeginDialog starts a conversation and returns the initiator's side. Messages wait if the target service does not exist yet.
@@ -17,7 +18,7 @@ func (c *Client) BeginDialog(ctx context.Context, req api.BeginDialogRequest) (a
 // SendOnDialog sends m to the far side of the conversation. Receive replies with api.ReceiveRequest.Conversation.
 func (c *Client) SendOnDialog(ctx context.Context, handle string, m api.Outgoing) (api.Receipt, error) {
 	r, err := c.dialogs.SendOn(ctx, handle, m)
-	return api.NewReceipt(r), err
+	return convert.Receipt(r), err
 }
 
 // EndDialog ends one side of a conversation.
@@ -62,7 +63,7 @@ func (c *Client) SetTimer(ctx context.Context, req api.TimerRequest) (api.Timer,
 		return api.Timer{}, err
 	}
 	e, err := c.broker.Endpoint(ctx, req.Handle)
-	return api.NewTimer(&e), err
+	return convert.Timer(&e), err
 }
 
 // MoveDialog moves a conversation to another conversation group. State stays with the old group.
@@ -82,5 +83,5 @@ func endpointResult(e broker.Endpoint, err error) (api.Endpoint, error) {
 	if err != nil {
 		return api.Endpoint{}, err
 	}
-	return api.NewEndpoint(&e), nil
+	return convert.Endpoint(&e), nil
 }

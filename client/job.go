@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // cancelWait is how long CancelJob waits for a running job to end.
@@ -46,7 +47,7 @@ func (c *Client) StartJobWith(ctx context.Context, queue string, opt api.SendOpt
 	case opt.JobOwner != "" && stored.Owner != opt.JobOwner:
 		return api.Job{}, broker.ErrJobStatus.With("another sender has used the id or the idempotency key; choose another")
 	}
-	job := api.NewJob(queue, &stored)
+	job := convert.Job(queue, &stored)
 	job.Duplicate, job.Replayed = r.Duplicate, sent.Replayed
 	return job, nil
 }
@@ -67,7 +68,7 @@ func callJob(ctx context.Context, ref api.JobRef, call jobCall) (api.Job, error)
 	if err != nil {
 		return api.Job{}, err
 	}
-	return api.NewJob(ref.Queue, &stored), nil
+	return convert.Job(ref.Queue, &stored), nil
 }
 
 // Jobs returns one page of a queue's jobs.
@@ -78,7 +79,7 @@ func (c *Client) Jobs(ctx context.Context, req api.JobsRequest) (api.JobPage, er
 	}
 	page := api.JobPage{Jobs: make([]api.Job, len(stored.Jobs)), Next: stored.Next, Counts: stored.Counts}
 	for i := range stored.Jobs {
-		page.Jobs[i] = api.NewJob(req.Queue, &stored.Jobs[i])
+		page.Jobs[i] = convert.Job(req.Queue, &stored.Jobs[i])
 	}
 	return page, nil
 }
@@ -90,7 +91,7 @@ func (c *Client) WatchJob(ctx context.Context, ref api.JobRef) iter.Seq2[api.Job
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(c.closed, cancel)()
-		err := c.broker.WatchJob(ctx, ref.Queue, ref.ID, ref.UID, func(j broker.Job) bool { return yield(api.NewJob(ref.Queue, &j), nil) })
+		err := c.broker.WatchJob(ctx, ref.Queue, ref.ID, ref.UID, func(j broker.Job) bool { return yield(convert.Job(ref.Queue, &j), nil) })
 		if err != nil {
 			yield(api.Job{}, cmp.Or(ctx.Err(), err))
 		}

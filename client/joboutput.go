@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/model/joboutput"
 )
 
@@ -18,7 +19,7 @@ func (c *Client) JobOutput(ctx context.Context, req api.JobOutputRequest) (api.J
 	page, err := c.broker.JobOutput(ctx, model.JobOutputRead{
 		Queue: req.Queue, ID: req.ID, UID: req.UID, Owner: req.Owner, After: req.After, Wait: req.Wait,
 	})
-	return api.NewJobOutputPage(page), err
+	return convert.JobOutputPage(page), err
 }
 
 // FollowJobOutput yields the events of a job's output after a position, or all for "", up to [broker.OutputEnd]. Once it has found the job,

@@ -7,6 +7,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // peekBatch is how many messages one broker call reads.
@@ -24,7 +25,7 @@ func (c *Client) Peek(ctx context.Context, req api.PeekRequest) (api.MessagePage
 		messages = append(messages, m)
 		return true
 	})
-	return api.NewMessagePage(messages, size, skipped), err
+	return convert.MessagePage(messages, size, skipped), err
 }
 
 // PeekEach passes up to req.Max messages to yield until it returns false. It keeps only one batch in memory, and decompresses one body at a time.
@@ -42,7 +43,7 @@ func (c *Client) PeekEach(ctx context.Context, req api.PeekRequest, yield func(a
 			return true
 		}
 		left--
-		return yield(api.NewMessage(m)) && left > 0
+		return yield(convert.Message(m)) && left > 0
 	})
 	return matcher.Skipped, err
 }
@@ -75,7 +76,7 @@ func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Messa
 	if err := model.CheckMessageID(ctx, path, seq, found[0].MessageID); err != nil {
 		return api.Message{}, err
 	}
-	return api.NewMessage(&found[0]), nil
+	return convert.Message(&found[0]), nil
 }
 
 // CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none. Add their ids with [model.WithMessageIDs].

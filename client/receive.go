@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/consume"
+	"parley/internal/model/convert"
 )
 
 // Receive locks up to req.Max messages and returns them. Settle each before its lock expires, or it is redelivered.
@@ -103,7 +104,7 @@ func (c *Client) lockedMessages(ctx context.Context, path string, deliveries []m
 	for _, d := range deliveries {
 		_, traceparent := c.beginAttempt(ctx, path, d)
 		for i := range d.Unit.Messages {
-			m := api.NewMessage(&d.Unit.Messages[i])
+			m := convert.Message(&d.Unit.Messages[i])
 			m.DeliveryCount, m.Lock = m.Stored.Delivery(), &api.Lock{LockToken: d.Token, LockedUntil: api.Time(d.LockedUntil), Path: path}
 			m.Lock.Traceparent = traceparent
 			messages = append(messages, m)
@@ -150,7 +151,7 @@ func (e *ReleasedError) Unwrap() error { return e.Err }
 
 // settleAll settles deliveries alike in one call, and returns an error or nil for each that it has tried.
 func (c *Client) settleAll(ctx context.Context, path string, tokens []string, units map[string]*model.Unit, how api.Settlement) ([]error, error) {
-	s, err := how.Broker(path)
+	s, err := convert.StoredSettlement(how, path)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // Limits of one broker call when many messages are sent.
@@ -30,7 +31,7 @@ func (c *Client) Send(ctx context.Context, queue string, m api.Outgoing) (api.Re
 	if err != nil {
 		return api.Receipt{}, err
 	}
-	return api.NewReceipt(receipts[0]), nil
+	return convert.Receipt(receipts[0]), nil
 }
 
 // SendJSON sends v, encoded with encoding/json.
@@ -79,7 +80,7 @@ func (c *Client) SendCopies(ctx context.Context, req api.SendCopiesRequest) (api
 			return total, err
 		}
 		if sent == 0 {
-			total = api.NewReceipt(receipts[0])
+			total = convert.Receipt(receipts[0])
 		}
 		sent += len(receipts)
 		req.Progress.Add(len(receipts))

@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // SendWith stores messages in order, all or none, with options. With an idempotency key it is safe to repeat from any process, also after
@@ -39,7 +40,7 @@ func (s *sendWithOptions) Send(ctx context.Context, queue string, messages ...br
 func newReceipts(stored []model.Receipt) []api.Receipt {
 	receipts := make([]api.Receipt, len(stored))
 	for i, r := range stored {
-		receipts[i] = api.NewReceipt(r)
+		receipts[i] = convert.Receipt(r)
 	}
 	return receipts
 }

@@ -6,6 +6,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/workflow"
 )
 
@@ -22,11 +23,11 @@ func (c *Client) Settle(ctx context.Context, req api.SettleRequest) (api.Settled
 	if err != nil {
 		return api.Settled{}, err
 	}
-	return api.Settled{LockToken: req.LockToken, Outcome: api.Outcome(results[0].Consequence)}, nil
+	return api.Settled{LockToken: req.LockToken, Outcome: convert.Outcome(results[0].Consequence)}, nil
 }
 
 func settlementOf(req api.SettleRequest) (model.Settlement, error) {
-	s, err := req.Broker(req.Path)
+	s, err := convert.StoredSettlement(req.Settlement, req.Path)
 	s.Stack = workflow.StackIn(req.Cause)
 	return s, err
 }
@@ -54,7 +55,7 @@ func (c *Client) SettleMany(ctx context.Context, requests []api.SettleRequest) (
 		case k < len(results) && results[k].Err != nil:
 			errs[i] = results[k].Err
 		case k < len(results):
-			settled[i] = api.Settled{LockToken: requests[i].LockToken, Outcome: api.Outcome(results[k].Consequence)}
+			settled[i] = api.Settled{LockToken: requests[i].LockToken, Outcome: convert.Outcome(results[k].Consequence)}
 		case kind == broker.ErrorInvalid, kind == broker.ErrorTooLarge, kind == broker.ErrorConflict: // one bad request rejects the whole call
 			settled[i], errs[i] = c.Settle(ctx, requests[i])
 		default:

@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model/convert"
 	"parley/internal/server/authorized"
 	"parley/internal/testkit/redistest"
 )
@@ -214,7 +215,7 @@ func TestWhatBelongsToAWorkflowDoesNotMove(t *testing.T) {
 	stop()
 	must(d.admin.SignalJob(d.ctx, waiting, api.Signal{Name: "paid"}))
 	must(d.admin.DeadLetterMessage(d.ctx, api.DeadLetterMessageRequest{Path: "in", SequenceNumber: must(d.client.Job(d.ctx, waiting)).Stored.SequenceNumber}))
-	for path, why := range map[string]string{transfers: "it is a signal", api.DeadLetterPath("in"): "its workflow has begun"} {
+	for path, why := range map[string]string{transfers: "it is a signal", convert.DeadLetterPath("in"): "its workflow has begun"} {
 		seq := must(d.client.Broker().List(d.ctx, path, 0, 1))[0].SequenceNumber
 		d.says(path, must(d.admin.Resubmit(d.ctx, api.ResubmitRequest{Path: path, To: "to", SequenceNumbers: []int64{seq}}))[0].Err, why)
 	}

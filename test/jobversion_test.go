@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 var goodVersion, badVersion = strings.Repeat("600d", 16), strings.Repeat("bad0", 16)
@@ -73,7 +74,7 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 
 	filter := api.DeadLetterFilter{Version: "bad0"}
 	d.equal("dead letters", must(d.admin.SearchDeadLetters(d.ctx, api.DeadLetterSearchRequest{Filter: filter})).Matched, 3)
-	d.equal("a stored resubmit", must(d.admin.PlanResubmit(d.ctx, api.DeadLetterPath("in"), filter)).Stored.Choice, `{"version":"bad0"}`)
+	d.equal("a stored resubmit", must(d.admin.PlanResubmit(d.ctx, convert.DeadLetterPath("in"), filter)).Stored.Choice, `{"version":"bad0"}`)
 	rerun := api.BulkJobsRequest{Action: api.JobsRerun, Filter: api.JobFilter{Version: "bad0"}}
 	d.equal("a stored bulk action", string(must(json.Marshal(rerun.Filter))), `{"version":"bad0"}`)
 	for want, req := range map[int64]api.BulkRequest{3: {Jobs: &rerun}, 1: {Filter: api.DeadLetterFilter{Version: "600d"}}} {

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/model/convert"
 )
 
 func TestExpectedDurationIsKeptOrRejected(t *testing.T) {
@@ -18,7 +18,7 @@ func TestExpectedDurationIsKeptOrRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	planned, shown := broker.Stated(d.Queues[0]), api.NewQueue(&broker.QueueInfo{QueueSettings: d.Queues[0]}).ExpectedDuration
+	planned, shown := broker.Stated(d.Queues[0]), convert.Queue(&broker.QueueInfo{QueueSettings: d.Queues[0]}).ExpectedDuration
 	if planned != "expected_duration 2h" || shown != "2h0m0s" {
 		t.Errorf("the plan has %q, and the JSON %q", planned, shown)
 	}

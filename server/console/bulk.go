@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -18,7 +19,7 @@ func (v *visit) rate() (float64, error) {
 	if strings.TrimSpace(v.Param("rate")) == "" {
 		return 0, nil
 	}
-	rate, err := api.ParseRate(v.Param("rate"))
+	rate, err := convert.ParseRate(v.Param("rate"))
 	if err != nil {
 		return 0, broker.ErrInvalid.With("the rate %v; leave it empty for no limit", err)
 	}
@@ -131,7 +132,7 @@ func (v *visit) follow(r api.BulkResubmitted) (outcome, error) {
 	}
 	switch {
 	case err == nil:
-		return outcome{r, "dead-lettered again", "bad", english.Truncate(api.DeadLetterError(m.Stored.Dead), 300)}, nil
+		return outcome{r, "dead-lettered again", "bad", english.Truncate(convert.DeadLetterError(m.Stored.Dead), 300)}, nil
 	case broker.KindOf(err) == broker.ErrorNotFound:
 		return outcome{r, "left the queue", "ok", ""}, nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/server/console/internal/view"
 )
 
@@ -27,7 +28,7 @@ func (v *visit) items() (api.BulkRequest, error) {
 		number, escapedID, _ := strings.Cut(message, ",")
 		seq, badNumber := strconv.ParseInt(number, 10, 64)
 		id, badID := url.QueryUnescape(escapedID)
-		if badNumber != nil || badID != nil || !api.IsDeadLetterPath(path) {
+		if badNumber != nil || badID != nil || !convert.IsDeadLetterPath(path) {
 			return api.BulkRequest{}, broker.ErrInvalid.With("%.80q does not name a dead letter", item)
 		}
 		if ids[path] == nil {

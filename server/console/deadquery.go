@@ -10,6 +10,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // deadLetterQuery is the selection that the parameters of a dead-letter page describe.
@@ -72,7 +73,7 @@ func (v *visit) deadLetterPaths(s *snapshot, queue string) (paths []pathCount) {
 		if row.Dead == 0 || queue != "" && row.Name != only.Entity || !v.Sees(row.Name) {
 			continue
 		}
-		for path, n := range api.DeadLetterCounts(row.Info) {
+		for path, n := range convert.DeadLetterCounts(row.Info) {
 			if n > 0 && (only.Sub == broker.SubNone || path == only.String()) {
 				paths = append(paths, pathCount{path, n})
 			}

@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // The browser tests submit the forms, in browsertest/forms.test.js. This finds one that they lack without a browser.
@@ -62,7 +63,7 @@ func TestTextOutlastsItsMessageAndItsSession(t *testing.T) {
 	s := withQueues(t, "orders")
 	seq := s.deadLetter("orders", api.Outgoing{}, "Bad", "")
 	b := s.login(api.RoleManage)
-	form := b.get(fmt.Sprint("message/edit?seq=", seq, "&path=", url.QueryEscape(api.DeadLetterPath("orders")))).editor()
+	form := b.get(fmt.Sprint("message/edit?seq=", seq, "&path=", url.QueryEscape(convert.DeadLetterPath("orders")))).editor()
 	form.Set("body", "an hour of <work>")
 	_, err := s.admin.Client().Broker().Resubmit(s.ctx, "orders", seq)
 	s.ok(err)
@@ -95,7 +96,7 @@ func TestAnExportTakesOnlyWhatIsTicked(t *testing.T) {
 			t.Errorf("%s exports %d, want %d", ticked, got, want)
 		}
 	}
-	query.Add("item", "999:"+api.DeadLetterPath("orders"))
+	query.Add("item", "999:"+convert.DeadLetterPath("orders"))
 	b.get("deadletters/export?"+query.Encode()).want(http.StatusNotFound, "20 of 25")
 }
 

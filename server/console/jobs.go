@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/model/convert"
 	"parley/server/console/internal/view"
 )
 
@@ -41,7 +42,7 @@ func showJob(v *visit) error {
 	stored := job.Stored
 	p := jobPage{jobRow: newJobRow(&job), View: view.NewBody(stored.Result, v.Param("view")), Unfinished: !job.Status.Done() || job.Cancelling}
 	if stored.DeadLettered {
-		p.MessagePath = api.DeadLetterPath(job.Queue)
+		p.MessagePath = convert.DeadLetterPath(job.Queue)
 	} else if !job.Status.Done() && job.After == "" {
 		p.MessagePath = job.Queue
 	}

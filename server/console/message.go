@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/server/console/internal/view"
 )
 
@@ -50,9 +51,9 @@ func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 	}
 	v.expectMessageID(seq)
 	m, err = v.admin.Message(v.ctx, path, seq)
-	if errors.Is(err, broker.ErrUnknownMessage) && !api.IsDeadLetterPath(path) {
+	if errors.Is(err, broker.ErrUnknownMessage) && !convert.IsDeadLetterPath(path) {
 		if dead, deadErr := v.admin.DeadLetter(v.ctx, path, seq); !errors.Is(deadErr, broker.ErrUnknownMessage) {
-			return dead, api.DeadLetterPath(path), deadErr
+			return dead, convert.DeadLetterPath(path), deadErr
 		}
 	}
 	return m, path, err
@@ -69,7 +70,7 @@ func showMessage(v *visit) error {
 	p := messagePage{Path: path}
 	p.Seq, _ = v.number("seq")
 	section := "queues"
-	if api.IsDeadLetterPath(path) {
+	if convert.IsDeadLetterPath(path) {
 		section = "deadletters"
 	}
 	title := fmt.Sprintf("Message %d of %s", p.Seq, broker.ParsePath(path).Entity)
@@ -80,7 +81,7 @@ func showMessage(v *visit) error {
 		return err
 	}
 	stored := m.Stored
-	p.Message, p.View, p.TraceID = &m, view.NewBody(stored.Body, v.Param("view")), api.TraceID(stored)
+	p.Message, p.View, p.TraceID = &m, view.NewBody(stored.Body, v.Param("view")), convert.TraceID(stored)
 	if last := len(m.AttemptHistory) - 1; last >= 0 { // a retry has a trace of its own, and the sender's may not be sampled
 		p.TraceID = cmp.Or(m.AttemptHistory[last].TraceID, p.TraceID)
 	}

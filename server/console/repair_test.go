@@ -16,6 +16,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 )
 
@@ -89,7 +90,7 @@ func TestAJobSaysResubmittedUntilTheOutcomeIsKnown(t *testing.T) {
 	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
 	s.deadLetter("orders", api.Outgoing{}, "Timeout", "")
 	b, c := s.login(api.RoleManage), s.admin.Client()
-	dead := url.QueryEscape(api.DeadLetterPath("orders"))
+	dead := url.QueryEscape(convert.DeadLetterPath("orders"))
 	job := b.finish("deadletters/resubmit", b.get("deadletters/resubmit?item=1:"+dead+"&item=2:"+dead).form("deadletters/resubmit"))
 	job.want(http.StatusOK, "was #1 resubmitted", "was #2 resubmitted")
 	got, err := c.Receive(s.ctx, api.ReceiveRequest{Path: "orders", Max: 2})

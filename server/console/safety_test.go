@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -107,7 +108,7 @@ func (shop shop) pages() []string {
 
 // changes has a valid form for every route that changes something.
 func (shop shop) changes() map[string]url.Values {
-	dead := api.DeadLetterPath(shop.orders)
+	dead := convert.DeadLetterPath(shop.orders)
 	return map[string]url.Values{
 		"queue/status":         {"name": {shop.stock}, "status": {"active"}},
 		"queue/send":           {"name": {shop.orders}},

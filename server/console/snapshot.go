@@ -7,6 +7,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
+	"parley/internal/model/convert"
 )
 
 // How old a snapshot may get.
@@ -94,7 +95,7 @@ func readSnapshot(ctx context.Context, a *admin.Admin) (*snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &snapshot{byName: make(map[string]*queueRow, len(queues)), hosts: hosts, monitors: api.MonitorsByQueue(hosts), partial: partial}
+	s := &snapshot{byName: make(map[string]*queueRow, len(queues)), hosts: hosts, monitors: convert.MonitorsByQueue(hosts), partial: partial}
 	if len(queues) == 0 {
 		s.at = time.Now()
 	}

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 func TestAStalePageLeavesALaterMessageWithItsNumberAlone(t *testing.T) {
@@ -22,7 +23,7 @@ func TestAStalePageLeavesALaterMessageWithItsNumberAlone(t *testing.T) {
 		s.ok(err)
 	}
 	create("old: 1,2")
-	deadLetter := "?seq=1&path=" + url.QueryEscape(api.DeadLetterPath("again"))
+	deadLetter := "?seq=1&path=" + url.QueryEscape(convert.DeadLetterPath("again"))
 	takeOut := b.get("message?path=again&seq=2").form("message/deadletter")
 	resubmit := b.get("message" + deadLetter).form("deadletters/resubmit")
 	edit := b.get("message/edit" + deadLetter).editor()

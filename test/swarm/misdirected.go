@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // With the feature resubmit-to, two operators move the dead letters of one queue to another. A move is a send and a deletion, and faults or the
@@ -83,7 +84,7 @@ func (w *world) redirectAll(interruptAfter time.Duration) error {
 		_, err := w.admin().DeadLetterMessage(w.ctx, api.DeadLetterMessageRequest{Path: wrongQueue, SequenceNumber: m.SequenceNumber})
 		errs = append(errs, err)
 	}
-	letters, listErr := w.broker.List(w.ctx, api.DeadLetterPath(wrongQueue), 0, 100)
+	letters, listErr := w.broker.List(w.ctx, convert.DeadLetterPath(wrongQueue), 0, 100)
 	for _, m := range letters {
 		if m.SequenceNumber%3 == 0 { // if this slip were accepted, the message would be missing in the end
 			_, _ = w.admin().Resubmit(w.ctx, api.ResubmitRequest{Path: wrongQueue, To: voidQueue, SequenceNumbers: []int64{m.SequenceNumber}})

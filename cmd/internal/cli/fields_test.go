@@ -19,6 +19,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host/guest"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/plugin/manifest"
 	"parley/internal/runner/meter"
 )
@@ -75,19 +76,19 @@ func examples() []any {
 // examplesOfState are messages, queues and conversations.
 func examplesOfState(at time.Time) []any {
 	message, queue, endpoint := exampleMessage(at), exampleQueue(at), exampleEndpoint(at)
-	dead := api.NewMessage(&message)
-	plain := api.NewMessage(&broker.Message{SequenceNumber: 1, MessageSeq: -1, Status: broker.StatusLocked, EnqueuedAt: at, Body: []byte{0xff, 0}})
+	dead := convert.Message(&message)
+	plain := convert.Message(&broker.Message{SequenceNumber: 1, MessageSeq: -1, Status: broker.StatusLocked, EnqueuedAt: at, Body: []byte{0xff, 0}})
 	plain.Lock = &api.Lock{LockToken: "token", LockedUntil: api.Time(at)}
 	topic, rule := broker.QueueInfo{QueueSettings: broker.DefaultTopic("orders"), Status: broker.QueueActive, Unrouted: 3}, broker.Rule{Name: "r", SQL: "n > 1", Action: "REMOVE n"}
 	topic.Topic.Unrouted = "others"
 	queue.Subscription = &broker.Subscription{Rules: []broker.Rule{rule}}
 	return []any{
-		api.NewTopic(&topic, []string{"billing", "others"}), api.NewRule(rule),
-		api.RuleVerdict{Rule: api.NewRule(rule), Verdict: "true", Explanation: "true  n > 1", Result: "a copy"},
-		dead, plain, api.NewQueue(&queue), api.NewQueueState(&queue, map[string][]string{queue.Name: {"web1:7"}, queue.Name + "/$DeadLetterQueue": {"web2:7"}}), api.NewEndpoint(&endpoint),
-		api.NewTimer(&endpoint),
+		convert.Topic(&topic, []string{"billing", "others"}), convert.Rule(rule),
+		api.RuleVerdict{Rule: convert.Rule(rule), Verdict: "true", Explanation: "true  n > 1", Result: "a copy"},
+		dead, plain, convert.Queue(&queue), convert.QueueState(&queue, map[string][]string{queue.Name: {"web1:7"}, queue.Name + "/$DeadLetterQueue": {"web2:7"}}), convert.Endpoint(&endpoint),
+		convert.Timer(&endpoint),
 		api.RetainedMessage{Status: 3, Message: plain},
-		api.NewDialog([]broker.DialogSide{
+		convert.Dialog([]broker.DialogSide{
 			{Endpoint: endpoint, QueueStatus: broker.QueueActive, Transit: []broker.Message{{MessageSeq: 2, Status: broker.StatusInTransit}}, TransmitStatus: "off", NextTry: at},
 			{Endpoint: endpoint, QueueStatus: broker.QueueOff, ParkedBy: []int64{1}, Messages: []broker.Message{{
 				SequenceNumber: 7, DeliveryCount: 5, PoisonCount: 5, LastError: "Trap: unreachable", EnqueuedAt: at,
@@ -107,8 +108,8 @@ func examplesOfActions(at time.Time) []any {
 		api.Resubmitted{DeadLetter: 7, Error: &api.Error{Code: "MessageNotFound", Number: 0, Message: "MessageNotFound: …", Exit: 4}},
 		api.Settled{LockToken: "token", Outcome: "renewed", LockedUntil: api.Time(at)},
 		api.Change{Action: "create", Kind: "queue", Name: "inventory", Detail: "d"},
-		api.NewDefinition(broker.Service{Name: "//shop/Inventory", Queue: "inventory", Contracts: []string{"//shop/Stock"}}),
-		api.NewSchedule(&broker.ScheduleInfo{Schedule: broker.Schedule{Name: "nightly", Cron: "0 2 * * *", Zone: "UTC", To: "//shop/Inventory", Type: "t"}, Queue: "inventory", Last: at, Next: at, Runs: []time.Time{at}}),
+		convert.Definition(broker.Service{Name: "//shop/Inventory", Queue: "inventory", Contracts: []string{"//shop/Stock"}}),
+		convert.Schedule(&broker.ScheduleInfo{Schedule: broker.Schedule{Name: "nightly", Cron: "0 2 * * *", Zone: "UTC", To: "//shop/Inventory", Type: "t"}, Queue: "inventory", Last: at, Next: at, Runs: []time.Time{at}}),
 		api.DefinitionRemoved{Kind: "schedule", Name: "nightly", Status: "deleted"},
 		api.Purged{Queue: "inventory", Path: "inventory/$DeadLetterQueue", Purged: 3},
 		api.MessageRemoved{Path: "inventory", SequenceNumber: 7, Outcome: "dead_lettered"},
@@ -121,7 +122,7 @@ func examplesOfActions(at time.Time) []any {
 		api.SessionStateChanged{Queue: "inventory", Session: "customer-7", Outcome: "set"},
 		api.QueueStatus{Name: "inventory", Status: "active"},
 		api.AuditDifference{Queue: "inventory", Rule: "rule", Want: "1", Got: "2", Outcome: "wrong"},
-		api.NewAuditSummary(broker.AuditReport{Queues: 3, Messages: 304, Conversations: 2, Unsettled: []string{"web"}}),
+		convert.AuditSummary(broker.AuditReport{Queues: 3, Messages: 304, Conversations: 2, Unsettled: []string{"web"}}),
 		api.DialogEnded{ConversationHandle: "handle", Ended: true},
 	}
 }
@@ -131,9 +132,9 @@ func examplesOfHosts(at time.Time) []any {
 	rate := -1.5
 	return []any{
 		api.Finding{Check: "eviction", Level: "ok", Value: "noeviction", Advice: ""},
-		api.QueueMonitor{Time: api.Time(at), Name: "inventory", Status: "active", Readers: 4, Counts: api.Counts{Ready: 1}, PerSecond: &rate, Activation: api.NewActivation([]api.HostMonitor{
-			api.NewHostMonitor("one:1", &model.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}),
-			api.NewHostMonitor("two:2", &model.MonitorReport{
+		api.QueueMonitor{Time: api.Time(at), Name: "inventory", Status: "active", Readers: 4, Counts: api.Counts{Ready: 1}, PerSecond: &rate, Activation: convert.Activation([]api.HostMonitor{
+			convert.HostMonitor("one:1", &model.MonitorReport{Queue: "inventory", Plugin: "p", State: "NOTIFIED", MaxReaders: 4, Readers: 1, LastActivated: at}),
+			convert.HostMonitor("two:2", &model.MonitorReport{
 				Queue: "inventory", Plugin: "p", State: "RECEIVES_OCCURRING", Off: true, Paused: true, MaxReaders: 4, Readers: 2, Slots: 3, Running: 3,
 				Waiting: 9, ReadersStarted: 5, ReadersStopped: 3, LimitReached: 1, Errors: 2, LeaseLosses: 1, Units: 10, Committed: 4, RolledBack: 3,
 				DeadLettered: 2, Lost: 1, LastError: "x", LastActivated: at, LastEmpty: at, Digest: "00", Refused: "01", Refusal: "it does not start",
@@ -148,11 +149,11 @@ func examplesOfHosts(at time.Time) []any {
 		hostcmd.DevJSON{Step: "attempt", Time: api.Time(at), Redis: "", Plugin: "p", SHA256: "00", Queue: "inventory", Number: 7, ID: "id-7", Delivery: 2, Outcome: "committed", Text: "", Staged: []string{"sent to billing"}, Logs: []string{"hello"}},
 		api.Deployed{Plugin: "p", SHA256: "01", Before: "00", Status: "deployed", Hosts: []api.HostVersion{{Host: "one:1", SHA256: "00", Refused: "01", Refusal: "it does not start"}}, Added: []string{"queue:a"}, Dropped: []string{}, Module: "p.wasm"},
 		api.Principal{Name: "ci", Role: api.RoleDeploy, Scopes: []string{}, Plugins: []string{"p"}},
-		api.NewPluginVersion(&model.Deployment{Plugin: "p", Digest: "01"}, &model.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
-		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: api.NewTrial(&model.Deployment{
+		convert.PluginVersion(&model.Deployment{Plugin: "p", Digest: "01"}, &model.DeployedVersion{Digest: "01", Bytes: 8, From: "p.wasm", Before: "00", Time: at, Client: "anna@web1"}),
+		api.Plugin{Plugin: "p", SHA256: "01", Deployed: api.Time(at), Client: "anna@web1", Versions: 2, Hosts: []api.HostVersion{}, Trial: convert.Trial(&model.Deployment{
 			Plugin: "p", Digest: "01", Canary: model.Canary{Digest: "02", Share: 0.1},
 		}, &model.Trial{Canary: model.Tally{Units: 40, Failed: 2}, Current: model.Tally{Units: 360}})},
-		api.NewTrial(&model.Deployment{Plugin: "p", Digest: "01", Shadow: "02"}, &model.Trial{
+		convert.Trial(&model.Deployment{Plugin: "p", Digest: "01", Shadow: "02"}, &model.Trial{
 			Compared: 9, Different: 3, LeftOut: 1, Differences: map[string]model.FieldDifference{"effects[0].body.total": {Count: 3, Queue: "inventory", SequenceNumber: 17}},
 		}),
 		exampleInspect(guest.Info{
@@ -199,15 +200,15 @@ func TestFieldNames(t *testing.T) {
 func TestActingLimit(t *testing.T) {
 	t.Parallel()
 	q := broker.DefaultQueue("q", true)
-	if got, want := api.FirstFailureLimit(&q), (api.FailureLimit{Rule: "poison_message_handling", At: 5}); got != want {
+	if got, want := convert.FirstFailureLimit(&q), (api.FailureLimit{Rule: "poison_message_handling", At: 5}); got != want {
 		t.Errorf("service queue: got %v, want %v", got, want)
 	}
 	q.MaxDelivery = 5
-	if got, want := api.FirstFailureLimit(&q), (api.FailureLimit{Rule: "max_delivery_count", At: 5}); got != want {
+	if got, want := convert.FirstFailureLimit(&q), (api.FailureLimit{Rule: "max_delivery_count", At: 5}); got != want {
 		t.Errorf("a tie: got %v, want %v", got, want)
 	}
 	q = broker.DefaultQueue("q", false)
-	if got, want := api.FirstFailureLimit(&q), (api.FailureLimit{Rule: "max_delivery_count", At: 10}); got != want {
+	if got, want := convert.FirstFailureLimit(&q), (api.FailureLimit{Rule: "max_delivery_count", At: 10}); got != want {
 		t.Errorf("plain queue: got %v, want %v", got, want)
 	}
 }

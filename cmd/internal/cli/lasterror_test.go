@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 )
 
 // TestATableHasNoStacks: of the last error of a dead letter a table shows the first line.
@@ -21,7 +21,7 @@ func TestATableHasNoStacks(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
 	p := (&app{stdout: &out}).deps().Out.MessageRows(cmd, true)
-	p.Message(api.NewMessage(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}))
+	p.Message(convert.Message(&broker.Message{Dead: &broker.DeadLetter{LastError: "Trap: panic: divide by zero\n\ngoroutine 1 [running]:"}}))
 	if err := p.End(""); err != nil {
 		t.Fatal(err)
 	}

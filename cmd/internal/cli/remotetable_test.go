@@ -17,6 +17,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/client"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -290,7 +291,7 @@ func (h *remoteHost) stored(a *admin.Admin) []string {
 	queues, err := a.Queues(ctx)
 	for _, q := range queues {
 		note([]any{q.Name, q.Status, q.Counts}, err)
-		for _, path := range []string{q.Name, api.DeadLetterPath(q.Name)} {
+		for _, path := range []string{q.Name, convert.DeadLetterPath(q.Name)} {
 			note(a.Client().Peek(ctx, api.PeekRequest{Path: path, Max: 100}))
 		}
 		if q.Info.Jobs.On() {

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // field is one field of what -o json prints.
@@ -105,7 +105,7 @@ func definedFields() (all []field) {
 		broker.PriorityRule{Name: "p"},
 		broker.EventNotification{Event: "e", Queue: "q", To: "s"},
 	} {
-		j := api.NewDefinition(d)
+		j := convert.Definition(d)
 		j["used_by"] = []string{}
 		for name, v := range j {
 			kind := map[reflect.Kind]string{reflect.String: "string", reflect.Int: "number", reflect.Slice: "array", reflect.Map: "object"}[reflect.TypeOf(v).Kind()]

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
 )
 
@@ -76,7 +77,7 @@ func TestAMessageThatIsPostponedAgainAndAgainIsStalled(t *testing.T) {
 	t.Parallel()
 	const pause = 30 * time.Second
 	requested := func(description string) model.Settlement {
-		s, _ := api.Settlement{Action: api.ActionPostpone, Description: description}.Broker("jobs")
+		s, _ := convert.StoredSettlement(api.Settlement{Action: api.ActionPostpone, Description: description}, "jobs")
 		return s
 	}
 	for _, c := range []struct {
@@ -138,7 +139,7 @@ func TestAHandlerThatNamesItsDelayIsStalledOnlyInAnOutageOrNearItsLimit(t *testi
 			_, err := w.Send(t.Context(), "jobs", broker.Outgoing{})
 			w.ok(err)
 		}
-		snooze, err := api.Settlement{Action: api.ActionPostpone, Delay: new(delay - time.Second)}.Broker("jobs")
+		snooze, err := convert.StoredSettlement(api.Settlement{Action: api.ActionPostpone, Delay: new(delay - time.Second)}, "jobs")
 		w.ok(err)
 		snooze.MaxPostponement = c.maxPostponement
 		for elapsed := time.Duration(0); elapsed <= 30*time.Minute; elapsed += delay {

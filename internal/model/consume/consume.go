@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // defaultBatchSize bounds how many messages are locked at once, so that none waits long under its lock.
@@ -35,7 +36,7 @@ type Consumer struct {
 // A settlement without an action leaves the messages locked. If Use fails, the batch is released without counting a delivery.
 func (c *Consumer) Run(ctx context.Context, req api.ReceiveRequest, s api.Settlement) error {
 	if s.Action != "" {
-		if _, err := s.Broker(req.Path); err != nil {
+		if _, err := convert.StoredSettlement(s, req.Path); err != nil {
 			return err
 		}
 	}

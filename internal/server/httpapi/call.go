@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/server/httpapi/internal/param"
 )
 
@@ -84,7 +85,7 @@ func (c *call) entity() string {
 }
 
 // deadLetters returns the dead-letter queue of the entity in the path.
-func (c *call) deadLetters() string { return api.DeadLetterPath(c.entity()) }
+func (c *call) deadLetters() string { return convert.DeadLetterPath(c.entity()) }
 
 // sequenceNumber returns the number in the path, or 0 if it is none, which the guard rejects.
 func (c *call) sequenceNumber() int64 {

@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/server/httpapi"
 	"parley/internal/server/remote"
 	"parley/internal/testkit/tier"
@@ -128,7 +129,7 @@ func TestEveryCommandEnforcesRolesAndScopes(t *testing.T) {
 			t.Errorf("%s with another scope: got %.200s, %v", op.Name, shown, err)
 		}
 	}
-	if _, err := x.callCommand(x.newToken("banc", api.RoleManage, "banc*"), "Queue", "banc", 0); !errors.Is(err, broker.ErrUnknownEntity) || strings.Contains(api.NewError(err).Message, "bank") {
+	if _, err := x.callCommand(x.newToken("banc", api.RoleManage, "banc*"), "Queue", "banc", 0); !errors.Is(err, broker.ErrUnknownEntity) || strings.Contains(convert.Error(err).Message, "bank") {
 		t.Errorf("a scoped token got %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 type applyInput struct {
@@ -88,7 +89,7 @@ func (h *Handler) listDefinitions(ctx context.Context, c *call, in *pageInput) (
 	}
 	definitions := make([]api.Definition, len(found))
 	for i, d := range found {
-		definitions[i] = api.NewDefinition(d)
+		definitions[i] = convert.Definition(d)
 		definitions[i]["name"] = d.Ref().Name // a notification has none of its own, and removing one needs it
 	}
 	return pageOf(in.Page, definitions, func(d *api.Definition) string { return (*d)["name"].(string) })

@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 type traceInput struct {
@@ -61,12 +62,12 @@ func (h *Handler) listHosts(ctx context.Context, c *call, in *pageInput) (page[a
 }
 
 func newAuditReport(r broker.AuditReport, err error) (auditReport, error) {
-	report := auditReport{api.NewAuditSummary(r), []api.AuditDifference{}}
+	report := auditReport{convert.AuditSummary(r), []api.AuditDifference{}}
 	for _, d := range r.Repaired {
-		report.Differences = append(report.Differences, api.NewAuditDifference(d, "repaired"))
+		report.Differences = append(report.Differences, convert.AuditDifference(d, "repaired"))
 	}
 	for _, d := range r.Differences {
-		report.Differences = append(report.Differences, api.NewAuditDifference(d, "wrong"))
+		report.Differences = append(report.Differences, convert.AuditDifference(d, "wrong"))
 	}
 	return report, err
 }

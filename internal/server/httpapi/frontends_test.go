@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/internal/model/convert"
 	"parley/internal/server/httpapi"
 	"parley/server/console"
 )
@@ -71,7 +72,7 @@ func TestTheAPIAndTheConsoleEnforceTheSameScopes(t *testing.T) {
 	shop := x.as(x.newToken("shop", api.RoleManage, "shop*"))
 	user := shop.logIn(handler)
 
-	dead := func(queue string) string { return url.QueryEscape(api.DeadLetterPath(queue)) }
+	dead := func(queue string) string { return url.QueryEscape(convert.DeadLetterPath(queue)) }
 	const job, ending = "&id=abcdefghijklmnopqrstuvwxyz&count=1", `{"error_code":1,"description":"d"}`
 	for _, c := range []struct {
 		allowed            bool

@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model/caller"
+	"parley/internal/model/convert"
 )
 
 const problemMediaType = "application/problem+json"
@@ -106,7 +107,7 @@ func (c *call) isTrusted() bool { return c.principal.Role != "" && c.principal.U
 // describe converts an error of a use case. Hints can name other entities, and failures of the store name its address, so only unscoped
 // tokens see those.
 func (c *call) describe(err error) *problem {
-	e, status := api.NewError(err), statusOf(err)
+	e, status := convert.Error(err), statusOf(err)
 	if status == statusClientGone && c.r.Context().Err() == nil {
 		status = http.StatusGatewayTimeout // a deadline of the use case, not the client
 	}

@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/server/httpapi/internal/param"
 )
 
@@ -81,7 +82,7 @@ func (h *Handler) listTopics(ctx context.Context, c *call, in *pageInput) (page[
 }
 
 func (h *Handler) deleteQueue(ctx context.Context, c *call, in *deleteQueueInput) (deletion, error) {
-	if api.IsDeadLetterPath(c.entity()) {
+	if convert.IsDeadLetterPath(c.entity()) {
 		return deletion{}, invalid("a dead-letter queue cannot be deleted: purge it")
 	}
 	plan, err := h.admin.PlanDeleteQueue(ctx, api.DeleteQueueRequest{Name: c.entity(), Force: in.Force, IncludeNewMessages: in.Force})

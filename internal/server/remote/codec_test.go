@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // transferred returns the types of all arguments and results, also those of callbacks.
@@ -119,8 +120,8 @@ func TestAnErrorKeepsItsMessageAndIdentity(t *testing.T) {
 		errors.New("plain"),
 	} {
 		got := roundTrip(t, reflect.ValueOf(&err).Elem()).Interface().(error)
-		if api.NewError(got) != api.NewError(err) || got.Error() != err.Error() || errors.Is(got, broker.ErrUnknownEntity) != errors.Is(err, broker.ErrUnknownEntity) {
-			t.Errorf("got %+v, want %+v", api.NewError(got), api.NewError(err))
+		if convert.Error(got) != convert.Error(err) || got.Error() != err.Error() || errors.Is(got, broker.ErrUnknownEntity) != errors.Is(err, broker.ErrUnknownEntity) {
+			t.Errorf("got %+v, want %+v", convert.Error(got), convert.Error(err))
 		}
 	}
 }

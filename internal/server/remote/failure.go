@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // failure is an error on its way to the command line, with all that decides its output and exit code.
@@ -20,13 +21,13 @@ func (e *encoder) failureOf(err error) failure {
 		err = e.conceal(err)
 	}
 	known, _ := errors.AsType[*broker.Error](err)
-	return failure{Text: err.Error(), Message: api.NewError(err).Message, Known: known, Interrupted: errors.Is(err, api.ErrInterrupted)}
+	return failure{Text: err.Error(), Message: convert.Error(err).Message, Known: known, Interrupted: errors.Is(err, api.ErrInterrupted)}
 }
 
 // Error implements error.
 func (f *failure) Error() string { return f.Text }
 
-// WithFlags is for api.NewError.
+// WithFlags is for convert.Error.
 func (f *failure) WithFlags() string { return f.Message }
 
 // Unwrap lets errors.Is and errors.As answer as they did on the host.

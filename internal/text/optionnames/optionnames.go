@@ -4,7 +4,7 @@ package optionnames
 import (
 	"strings"
 
-	"parley/api"
+	"parley/internal/model/convert"
 )
 
 // optionNames turns the connection flags of the command line into the fields of client.Options.
@@ -21,8 +21,8 @@ func (e openError) Error() string { return optionNames.Replace(e.WithFlags()) }
 
 func (e openError) Unwrap() error { return e.error }
 
-// WithFlags is the text for the command line, which api.NewError asks for.
-func (e openError) WithFlags() string { return api.NewError(e.error).Message }
+// WithFlags is the text for the command line, which convert.Error asks for.
+func (e openError) WithFlags() string { return convert.Error(e.error).Message }
 
 // Reword returns err with the names of options in place of flags.
 func Reword(err error) error {

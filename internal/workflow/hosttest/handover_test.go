@@ -12,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/sdk/flow"
 )
 
@@ -138,5 +139,5 @@ func TestAPlainJobCountsTheSignalsThatItIgnored(t *testing.T) {
 	x.signal("plain", "paid", "")
 	x.host(parley.HandlerFunc(func(context.Context, *parley.Message) error { return nil }))
 	job := x.await("plain", "completed")
-	x.equal("warnings", api.NewJob("in", &job).Warnings, "[it is no workflow, so it never read the signals that it got (1)]")
+	x.equal("warnings", convert.Job("in", &job).Warnings, "[it is no workflow, so it never read the signals that it got (1)]")
 }

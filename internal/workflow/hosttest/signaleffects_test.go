@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"parley"
-	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/sdk/flow"
 )
 
@@ -114,7 +114,9 @@ func TestAJobThatWasCancelledBeforeItsStartSaysByWhom(t *testing.T) {
 		_, err := x.Send(x.ctx, "kids", broker.Outgoing{MessageID: "refund,1&b=|"})
 		x.check(err)
 		x.awaitEarlySignals(1)
-		warnings := func(id, status string) string { return fmt.Sprint(api.NewJob("in", new(x.await(id, status))).Warnings) }
+		warnings := func(id, status string) string {
+			return fmt.Sprint(convert.Job("in", new(x.await(id, status))).Warnings)
+		}
 		x.equal("a job that was running", warnings("running", "cancelled"), "[]")
 		x.start("later", "")
 		x.mentions(warnings("later", "cancelled"), `the handler of message "refund,1&b=|" on queue "kids"`, "before the job was started")

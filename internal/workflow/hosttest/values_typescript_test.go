@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"parley/api"
+	"parley/internal/model/convert"
 	"parley/internal/testkit/compiled"
 )
 
@@ -62,5 +62,5 @@ func TestTypeScriptValuesAndErrors(t *testing.T) {
 
 	x.start("plain", `"12345"`)
 	job := x.ends("plain", "completed: 12345")
-	x.equal("the result in JSON", string(api.NewJob("in", &job).Result), `"12345"`)
+	x.equal("the result in JSON", string(convert.Job("in", &job).Result), `"12345"`)
 }

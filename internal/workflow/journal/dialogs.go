@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/sdk/abi"
 )
 
@@ -275,7 +276,7 @@ func (j *Journal) describeDialogCall(step *api.JobStep, n int, job *broker.Job) 
 	}
 	switch reply, _ := abi.DecodeReply(j.Result(outcome)); reply.Kind {
 	case abi.ReplyMessage:
-		step.SetResult(reply.Body)
+		convert.SetStepResult(step, reply.Body)
 	case abi.ReplyError:
 		step.Status, step.Error = string(broker.JobFailed), errorText(reply)
 	case abi.ReplyEnd:

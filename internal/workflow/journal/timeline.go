@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/sdk/abi"
 )
 
@@ -71,7 +72,7 @@ func (j *Journal) unreadSignals() (steps []api.JobStep) {
 			reply, _ := abi.DecodeReply(body)
 			step.Kind, step.Name, body = signal.ShownKind(), signal.Label(), reply.Body
 		}
-		step.SetResult(body)
+		convert.SetStepResult(&step, body)
 		steps = append(steps, step)
 	}
 	return steps
@@ -153,7 +154,7 @@ func (j *Journal) describeWorkerStep(step *api.JobStep, n int, job *broker.Job) 
 func (j *Journal) describeOutcome(step *api.JobStep, outcome *Entry) {
 	switch step.Status = StatusOf(outcome); step.Status {
 	case "completed":
-		step.SetResult(TypedResult(outcome, j.Result(outcome)))
+		convert.SetStepResult(step, TypedResult(outcome, j.Result(outcome)))
 	case "failed":
 		step.Error = string(outcome.Data)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -87,7 +88,7 @@ func (r *RateFlag) String() string {
 
 // Set implements pflag.Value.
 func (r *RateFlag) Set(text string) (err error) {
-	r.PerSecond, err = api.ParseRate(text)
+	r.PerSecond, err = convert.ParseRate(text)
 	return err
 }
 

@@ -11,13 +11,14 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/model/consume"
+	"parley/internal/model/convert"
 	"parley/internal/server/remote"
 )
 
 // PrintAndSettle receives messages, prints them, and then settles them with s. Nobody knows how much was seen of output that
 // could not be written, so then the whole batch is released.
 func PrintAndSettle(c *term.Console, cmd *cobra.Command, conn *Link, req api.ReceiveRequest, s api.Settlement) error {
-	p := c.MessageRows(cmd, api.IsDeadLetterPath(req.Path))
+	p := c.MessageRows(cmd, convert.IsDeadLetterPath(req.Path))
 	p.Settling(s.Action)
 	received := false
 	consumer := consume.Consumer{
@@ -57,7 +58,7 @@ func PrintAndSettle(c *term.Console, cmd *cobra.Command, conn *Link, req api.Rec
 
 // nothingReceived is the line for an empty result. A throttled queue must not look empty.
 func nothingReceived(ctx context.Context, conn *Link, path string) string {
-	if !api.IsDeadLetterPath(path) {
+	if !convert.IsDeadLetterPath(path) {
 		q, err := conn.Admin.Queue(ctx, broker.ParsePath(path).Entity) // the role listen may not ask
 		if limits := q.DeliveryLimits(); err == nil && limits != "" && q.Counts.Ready > 0 {
 			return fmt.Sprintf("no messages received from %s: %d ready, but deliveries are limited to %s; --wait waits for the next", path, q.Counts.Ready, limits)

@@ -8,13 +8,14 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/messagecmd"
+	"parley/internal/model/convert"
 )
 
 // command is the group.
 func (g commands) command() *cobra.Command {
 	return cmdutil.Group("deadletter", "Inspect, resubmit and purge dead letters",
 		g.list(), g.search(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
-		messagecmd.EditCommand(cmdutil.Deps(g), "Resubmit a dead letter with a changed body or properties", api.DeadLetterPath),
+		messagecmd.EditCommand(cmdutil.Deps(g), "Resubmit a dead letter with a changed body or properties", convert.DeadLetterPath),
 	)
 }
 

@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model/convert"
 )
 
 // kindCommand has the commands that every kind of definition but queues has:
@@ -98,7 +98,7 @@ func (k kindCommand) list(d cmdutil.Deps) *cobra.Command {
 			p := d.Out.Rows(cmd, heads...)
 			for _, d := range defined.All() {
 				if d.Ref().Kind == k.kind {
-					p.Row(api.NewDefinition(d), k.words(d)...)
+					p.Row(convert.Definition(d), k.words(d)...)
 				}
 			}
 			return p.End("none in namespace " + c.Opt.Namespace)
@@ -118,7 +118,7 @@ func (k kindCommand) show(d cmdutil.Deps) *cobra.Command {
 				return err
 			}
 			def := found.All()[0]
-			j := api.NewDefinition(def)
+			j := convert.Definition(def)
 			j["used_by"] = users
 			pairs := []any{"name", def.Ref().Name}
 			for _, s := range def.Words() {

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -122,7 +123,7 @@ func messagePairs(messages []broker.Message, all int64) []any {
 		if m.LastError != "" {
 			facts = append(facts, "last error "+term.Preview([]byte(m.LastError)))
 		}
-		if id := api.TraceID(m); id != "" {
+		if id := convert.TraceID(m); id != "" {
 			facts = append(facts, "trace "+id)
 		}
 		pairs = append(pairs, label, strings.Join(facts, ", "))

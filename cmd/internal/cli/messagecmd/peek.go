@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model/convert"
 )
 
 // peek goes through pages until it has shown enough, which may be all of the queue.
@@ -36,7 +37,7 @@ prefetched are locked, also before their handler starts.
 			if retained {
 				return g.peekRetained(cmd, c, args[0], handle, most)
 			}
-			p := g.Out.MessageRows(cmd, api.IsDeadLetterPath(args[0]))
+			p := g.Out.MessageRows(cmd, convert.IsDeadLetterPath(args[0]))
 			hasAny, req := false, api.PeekRequest{Path: args[0], From: from, Max: most, Conversation: handle, Condition: where.Condition}
 			skipped, err := c.Admin.PeekEach(cmd.Context(), req, func(m api.Message) bool {
 				hasAny = true

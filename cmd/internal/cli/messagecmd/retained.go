@@ -11,12 +11,13 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
 // peekRetained prints up to most retained messages of a queue, or of its conversation with that handle.
 func (g commands) peekRetained(cmd *cobra.Command, c *cmdutil.Link, queue, handle string, most int) error {
-	if api.IsDeadLetterPath(queue) {
+	if convert.IsDeadLetterPath(queue) {
 		return cmdutil.Usagef("a dead-letter queue retains nothing: leave out --retained, or name the queue itself")
 	}
 	p := g.Out.Rows(cmd, append([]string{"CONVERSATION"}, term.RetainedColumns...)...)
@@ -44,7 +45,7 @@ func (g commands) peekRetained(cmd *cobra.Command, c *cmdutil.Link, queue, handl
 
 // retainedHint is "" unless the queue retains messages, which a peek does not list.
 func retainedHint(ctx context.Context, c *cmdutil.Link, path string) string {
-	if api.IsDeadLetterPath(path) {
+	if convert.IsDeadLetterPath(path) {
 		return ""
 	}
 	q, err := c.Admin.Queue(ctx, path)

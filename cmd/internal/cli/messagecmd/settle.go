@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/model/convert"
 )
 
 // settle ends what receive --settle none began. It knows the delivery by its
@@ -91,7 +92,7 @@ func (s *settling) settlement(path string) (api.Settlement, error) {
 		return result, cmdutil.Usagef("--prop and --prop-remove are only valid with abandon and dead-letter")
 	case s.delay >= 0 && s.verb != settleAbandon && result.Action != api.ActionPostpone:
 		return result, cmdutil.Usagef("--delay is only valid with abandon and postpone")
-	case s.changes() && api.IsDeadLetterPath(path):
+	case s.changes() && convert.IsDeadLetterPath(path):
 		return result, cmdutil.Usagef("messages in %s cannot be modified: remove --prop and --prop-remove", path)
 	}
 	var changed api.Outgoing
@@ -107,6 +108,6 @@ func (s *settling) settlement(path string) (api.Settlement, error) {
 	if s.delay >= 0 {
 		result.Delay = &s.delay
 	}
-	_, err := result.Broker(path)
+	_, err := convert.StoredSettlement(result, path)
 	return result, err
 }

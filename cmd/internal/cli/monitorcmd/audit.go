@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -58,17 +58,17 @@ each queue it fixes. It drops a version whose module is lost, if only a rollback
 func (g commands) printAudit(cmd *cobra.Command, rep broker.AuditReport) error {
 	p := g.Out.Rows(cmd, "QUEUE", "RULE", "WANT", "GOT", "OUTCOME")
 	for _, d := range rep.Repaired {
-		p.Row(api.NewAuditDifference(d, "repaired"), d.Queue, d.Rule, d.Want, d.Got, "repaired")
+		p.Row(convert.AuditDifference(d, "repaired"), d.Queue, d.Rule, d.Want, d.Got, "repaired")
 	}
 	for _, d := range rep.Differences {
-		p.Row(api.NewAuditDifference(d, "wrong"), d.Queue, d.Rule, d.Want, d.Got, "wrong")
+		p.Row(convert.AuditDifference(d, "wrong"), d.Queue, d.Rule, d.Want, d.Got, "wrong")
 	}
 	if err := p.End(""); err != nil {
 		return err
 	}
 	var err error
 	if g.Settings.JSON() {
-		err = term.WriteJSON(cmd.OutOrStdout(), api.NewAuditSummary(rep))
+		err = term.WriteJSON(cmd.OutOrStdout(), convert.AuditSummary(rep))
 	} else {
 		err = term.Printf(cmd.OutOrStdout(), "%s\n", auditSummary(rep))
 	}

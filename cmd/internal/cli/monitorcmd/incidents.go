@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -28,7 +29,7 @@ func (m *Monitor) printIncidents(ofNamespace []api.Incident, samples []api.Queue
 			all = append(all, *samples[i].Incidents...)
 		}
 	}
-	api.SortIncidents(all)
+	convert.SortIncidents(all)
 	seen := map[api.Incident]bool{} // queues can share one
 	all = slices.DeleteFunc(all, func(i api.Incident) (isRepeated bool) {
 		isRepeated, seen[i] = seen[i], true

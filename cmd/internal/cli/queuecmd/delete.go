@@ -13,6 +13,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -49,7 +50,7 @@ To prevent that, first run parley queue disable QUEUE --what receive.`,
 			if deadLetters != nil {
 				filter = deadLetters.Filter
 				for i := range args {
-					args[i] = api.DeadLetterPath(args[i])
+					args[i] = convert.DeadLetterPath(args[i])
 					c.WarnOfSubscriptions(cmd.Context(), d.Out, args[i])
 				}
 			}

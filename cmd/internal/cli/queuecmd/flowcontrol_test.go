@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 func TestQueueShowHasFlowControl(t *testing.T) {
@@ -24,7 +25,7 @@ func TestQueueShowHasFlowControl(t *testing.T) {
 	if !strings.Contains(text, want) {
 		t.Errorf("got %s\nwant %s", text, want)
 	}
-	object, err := json.Marshal(api.NewQueue(&q))
+	object, err := json.Marshal(convert.Queue(&q))
 	want = `"rate_limit":{"rate":"50/s","burst":10},"fairness":{"key":"tenant","max_concurrency":5,"rate":"50/s","burst":2},"fair_keys":12,` +
 		`"largest_keys":[{"key":"a\nb","waiting":7,"in_flight":3},{"key":"","waiting":1,"in_flight":0}],"compression":"zstd"`
 	if err != nil || !strings.Contains(string(object), want) {

@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -195,7 +196,7 @@ func ReadersText(q *broker.QueueInfo, hosts []string) string {
 // queueDetail is all of one queue, for people.
 func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	n := q.Counts
-	limit := api.FirstFailureLimit(&q.QueueSettings)
+	limit := convert.FirstFailureLimit(&q.QueueSettings)
 	pairs := append([]any{"name", q.Name, "status", StatusText(q)}, BlockedPairs(q)...)
 	for _, incident := range state.Incidents {
 		if incident.Health == api.HealthBlocked && incident.Runbook == "Messages are not consumed" {

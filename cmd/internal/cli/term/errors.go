@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/internal/model/convert"
 )
 
 // ErrorLine is what a command that failed prints on standard error under -o
@@ -26,7 +27,7 @@ type warningLine struct {
 // RedactedError is err without secrets, with the code and exit code that scripts
 // go by.
 func (c *Console) RedactedError(err error) api.Error {
-	j := api.NewError(err)
+	j := convert.Error(err)
 	j.Message = oneLine(c.Settings.Secrets.Redact(j.Message))
 	return j
 }

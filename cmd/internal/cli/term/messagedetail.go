@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // ByValidation is the body of a dialog message as its validation tells to print
@@ -54,7 +54,7 @@ func spaced(name string) string {
 
 // HolderText says who has messages, since when, and when that ends.
 func HolderText(h *broker.Holder) string {
-	text := api.HolderKind(h) + " " + h.Name
+	text := convert.HolderKind(h) + " " + h.Name
 	if !h.Since.IsZero() {
 		text += ", since " + Cell(h.Since)
 	}

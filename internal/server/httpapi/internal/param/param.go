@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 )
 
 // Duration is a duration such as 500ms, 20s or 7d.
@@ -37,7 +38,7 @@ type Rate struct{ PerSecond float64 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (r *Rate) UnmarshalText(text []byte) (err error) {
-	r.PerSecond, err = api.ParseRate(string(text))
+	r.PerSecond, err = convert.ParseRate(string(text))
 	return err
 }
 

@@ -1,4 +1,4 @@
-package api
+package convert
 
 import (
 	"math"
@@ -15,7 +15,7 @@ func TestAWorkflowWithoutADeadlineIsNotDue(t *testing.T) {
 		job       string
 		at, shown time.Time
 	}{{"uid", never, time.Time{}}, {"uid", month, month}, {"", never, never}} {
-		m := NewMessage(&broker.Message{JobUID: c.job, Status: broker.StatusScheduled, ScheduledAt: c.at})
+		m := Message(&broker.Message{JobUID: c.job, Status: broker.StatusScheduled, ScheduledAt: c.at})
 		if !m.ScheduledTime.Time().Equal(c.shown) {
 			t.Errorf("job %q at %v is shown as due at %v", c.job, c.at, m.ScheduledTime.Time())
 		}

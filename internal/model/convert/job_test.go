@@ -1,4 +1,4 @@
-package api
+package convert
 
 import (
 	"encoding/json"
@@ -22,7 +22,7 @@ func TestAJobsDataKeepsItsForm(t *testing.T) {
 		deep:                             `"result":"` + deep + `"`,
 		quotedBrackets:                   `"result":` + quotedBrackets,
 	} {
-		text, err := json.Marshal(NewJob("q", &broker.Job{Result: append([]byte{}, data...)}))
+		text, err := json.Marshal(Job("q", &broker.Job{Result: append([]byte{}, data...)}))
 		if err != nil || !strings.Contains(string(text), want) || !strings.Contains(string(text), `"progress":null,"result"`) {
 			t.Errorf("%q: got %s, %v; want %s", data, text, err, want)
 		}
@@ -31,7 +31,7 @@ func TestAJobsDataKeepsItsForm(t *testing.T) {
 
 func TestOnlyACompletedJobHasAResultToDecode(t *testing.T) {
 	for _, status := range model.JobStatuses() {
-		job, n := NewJob("q", &broker.Job{Status: status, Result: []byte("7")}), 0
+		job, n := Job("q", &broker.Job{Status: status, Result: []byte("7")}), 0
 		err := job.DecodeResult(&n)
 		if completed := status == broker.JobCompleted; completed != (n == 7) || completed == errors.Is(err, broker.ErrJobStatus) {
 			t.Errorf("%s: got %d, %v", status, n, err)

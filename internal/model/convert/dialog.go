@@ -1,0 +1,84 @@
+package convert
+
+import (
+	"parley/api"
+	"parley/broker"
+)
+
+// Endpoint converts e.
+func Endpoint(e *broker.Endpoint) api.Endpoint {
+	j := api.Endpoint{
+		ConversationHandle: e.Handle, ConversationID: e.ConversationID, ConversationGroupID: e.Group, State: string(e.State),
+		StateDescription: e.State.Description(), Queue: e.Queue, ServiceName: e.Service, FarServiceName: e.FarService,
+		FarHandle: e.FarHandle, Contract: e.Contract, IsInitiator: e.Initiator, Priority: e.Priority,
+		CreatedTime: api.Time(e.CreatedAt), ExpiresAt: api.Time(e.ExpiresAt), ClosedTime: api.Time(e.ClosedAt),
+		TimerDue: api.Time(e.TimerDue), TimerCron: e.TimerCron,
+		Waiting: e.Waiting, InTransmission: e.InTransmission, Skipped: e.Skipped, UnansweredSince: api.Time(e.UnansweredSince),
+	}
+	if !e.Ended() {
+		j.NextSend, j.NextReceive = &e.NextSend, &e.NextReceive
+	}
+	return j
+}
+
+// Timer returns the timer of e.
+func Timer(e *broker.Endpoint) api.Timer {
+	return api.Timer{e.Handle, api.Time(e.TimerDue), e.TimerCron}
+}
+
+// Dialog converts a conversation. The requested side comes first in sides.
+func Dialog(sides []broker.DialogSide) api.Dialog {
+	j := api.Dialog{DialogSide: newDialogSide(&sides[0]), Sides: sides}
+	if near := &sides[0]; near.JobID != "" {
+		j.Job = &api.JobRef{Queue: near.JobQueue, ID: near.JobID, UID: near.JobUID}
+	}
+	if len(sides) > 1 {
+		far := newDialogSide(&sides[1])
+		j.FarSide = &far
+	}
+	for i := range sides {
+		for _, list := range [][]broker.Message{sides[i].Messages, sides[i].Transit} {
+			for k := range list {
+				noteWorst(&j, &list[k])
+			}
+		}
+	}
+	for i := range sides {
+		if j.TraceID == "" {
+			j.TraceID = sides[i].TraceID
+		}
+	}
+	return j
+}
+
+// noteWorst records m's error and trace if it has failed more often than earlier messages.
+func noteWorst(j *api.Dialog, m *broker.Message) {
+	if j.TraceID == "" || m.DeliveryCount > j.Attempts {
+		j.TraceID = TraceID(m)
+	}
+	if m.LastError != "" && (j.LastError == "" || m.DeliveryCount > j.Attempts) {
+		j.LastError = m.LastError
+	}
+	j.Attempts = max(j.Attempts, m.DeliveryCount)
+}
+
+// newDialogSide converts s.
+func newDialogSide(s *broker.DialogSide) api.DialogSide {
+	return api.DialogSide{
+		Endpoint(&s.Endpoint), string(s.QueueStatus), append([]int64{}, s.ParkedBy...), State(s.GroupState), newWaitingMessages(s.Messages),
+		api.Transmission{s.InTransmission, s.TransmitStatus, api.Time(s.NextTry), newWaitingMessages(s.Transit)},
+	}
+}
+
+// newWaitingMessages converts messages, without their bodies.
+func newWaitingMessages(messages []broker.Message) []api.WaitingMessage {
+	list := make([]api.WaitingMessage, 0, len(messages))
+	for i := range messages {
+		m := &messages[i]
+		list = append(list, api.WaitingMessage{
+			m.SequenceNumber, m.MessageSeq, m.MessageID, m.Type, string(m.Status), api.Time(m.EnqueuedAt), m.DeliveryCount, m.PoisonCount,
+			m.LastError, TraceID(m),
+		})
+	}
+	return list
+}

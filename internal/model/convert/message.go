@@ -1,0 +1,191 @@
+package convert
+
+import (
+	"cmp"
+	"encoding/base64"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"parley/api"
+	"parley/broker"
+	"parley/internal/model"
+)
+
+// newAttempts converts a message's attempt history.
+func newAttempts(all []broker.Attempt) []api.Attempt {
+	var out []api.Attempt
+	for _, a := range all {
+		out = append(out, api.Attempt{api.Time(a.At), a.Host, a.Outcome, a.Text, a.Digest, a.TraceID})
+	}
+	return out
+}
+
+// rawFields pairs the names and values of the raw fields.
+func rawFields(raw [][]byte) []api.RawField {
+	var out []api.RawField
+	for i := 1; i < len(raw); i += 2 {
+		out = append(out, api.RawField{raw[i-1], raw[i]})
+	}
+	return out
+}
+
+// Message converts m. The body is always present as base64, and also as text if it is valid UTF-8.
+func Message(m *broker.Message) api.Message {
+	j := api.Message{
+		SequenceNumber: m.SequenceNumber, MessageID: m.MessageID, SessionID: m.SessionID, MessageType: m.Type,
+		ConversationHandle: m.Conversation, ConversationGroupID: m.Group, MessageSequenceNumber: m.MessageSeq,
+		ServiceName: m.Service, FarServiceName: m.FarService, Contract: m.Contract, Validation: m.Validation,
+		Priority: m.Priority, Status: string(m.Status), EnqueuedTime: api.Time(m.EnqueuedAt), ExpiresAt: api.Time(m.ExpiresAt),
+		ScheduledTime: dueTime(m), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
+		StandardProperties: api.StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
+	}
+	j.Stored = m
+	addProperties(&j, m)
+	if m.Holder != nil {
+		h := newHolder(m.Holder)
+		j.HeldBy = &h
+	}
+	j.Parked = m.Parked
+	if utf8.Valid(m.Body) {
+		body := string(m.Body)
+		j.Body = &body
+	}
+	j.AttemptHistory = newAttempts(m.Attempts)
+	if d := m.Dead; d != nil {
+		j.AttemptHistory = newAttempts(d.Attempts)
+		j.DeadLetter, j.LastError = &api.DeadLetter{d.Reason, d.Description, d.Source, d.Target, api.Time(d.At), "", rawFields(d.Raw), d.Parks}, d.LastError
+		if d.TTL > 0 {
+			j.TimeToLive = d.TTL.String()
+		}
+	}
+	return j
+}
+
+// TraceID returns the trace id in m's traceparent property, or "".
+func TraceID(m *broker.Message) string {
+	if parts := strings.Split(m.Properties["traceparent"], "-"); len(parts) >= 4 && len(parts[1]) == 32 {
+		return parts[1]
+	}
+	return ""
+}
+
+// newHolder converts h.
+func newHolder(h *broker.Holder) api.Holder {
+	return api.Holder{h.Name, HolderKind(h), h.Messages, api.Time(h.Since), api.Time(h.Until)}
+}
+
+// HolderKind returns "host" for a host, and "client" for a receiver with lock tokens.
+func HolderKind(h *broker.Holder) string {
+	if h.Host {
+		return "host"
+	}
+	return "client"
+}
+
+// addProperties copies user and system properties to j.
+func addProperties(j *api.Message, m *broker.Message) {
+	j.Properties, j.PropertiesBase64, j.PropertyTypes = map[string]any{}, map[string][]byte{}, map[string]string{}
+	for k, text := range m.Properties {
+		if t := m.PropertyTypes[k]; t != broker.PropertyText {
+			j.PropertyTypes[k] = t.String()
+		}
+		if v, ok := m.PropertyJSON(k); ok {
+			j.Properties[k] = v
+		} else {
+			j.PropertiesBase64[k] = []byte(text)
+		}
+	}
+}
+
+func dueTime(m *broker.Message) api.Time {
+	if m.WaitsWithoutDeadline() {
+		return api.Time{}
+	}
+	return api.Time(m.ScheduledAt)
+}
+
+// MessagePage builds a page from up to size+1 messages. The extra one only marks where the next page starts.
+func MessagePage(messages []api.Message, size int, skipped api.Skipped) api.MessagePage {
+	page := api.MessagePage{Messages: append([]api.Message{}, messages[:min(size, len(messages))]...), Skipped: skipped}
+	if len(messages) > size {
+		page.Next = messages[size].SequenceNumber
+	}
+	return page
+}
+
+// Outcome names the result of a settlement.
+func Outcome(c model.Consequence) string {
+	switch c {
+	case model.Committed:
+		return "completed"
+	case model.RolledBack:
+		return "abandoned"
+	case model.DeadLettered:
+		return "dead_lettered"
+	case model.QueueTurned:
+		return "queue_disabled"
+	case model.Released:
+		return "released"
+	case model.Refused:
+		return "refused"
+	case model.Postponed:
+		return "postponed"
+	case model.Deferred:
+		return "deferred"
+	}
+	return "lost"
+}
+
+// Receipt converts r.
+func Receipt(r model.Receipt) api.Receipt {
+	return api.Receipt{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, Duplicate: r.Duplicate, Unrouted: r.Unrouted}
+}
+
+// IsDeadLetterPath reports whether path names a dead-letter queue or a transfer dead-letter queue.
+func IsDeadLetterPath(path string) bool { return broker.ParsePath(path).Sub != broker.SubNone }
+
+// DeadLetterPath returns the dead-letter queue of an entity. The path of a sub-queue is returned unchanged.
+func DeadLetterPath(path string) string {
+	p := broker.ParsePath(path)
+	if p.Sub == broker.SubNone {
+		p.Sub = broker.SubDeadLetter
+	}
+	return p.String()
+}
+
+// State converts the state of a session or a conversation group, and sorts it by key.
+func State(state broker.GroupState) []api.SessionState {
+	values := make([]api.SessionState, len(state))
+	for i, key := range slices.Sorted(maps.Keys(state)) {
+		values[i] = api.SessionState{Key: key, ValueBase64: state[key]}
+		if text := string(state[key]); utf8.ValidString(text) {
+			values[i].Value = &text
+		}
+	}
+	return values
+}
+
+// DeadLetterError returns the text that best explains a dead letter: its description if somebody chose to dead-letter it, else its last error.
+func DeadLetterError(d *broker.DeadLetter) string {
+	if n := len(d.Attempts); n > 0 && d.Attempts[n-1].Outcome == model.OutcomeDeadLettered || d.Reason == model.ReasonEdited {
+		return d.Description
+	}
+	return cmp.Or(d.LastError, d.Description)
+}
+
+// Resubmitted is the result for dead letter seq.
+func Resubmitted(seq int64, r model.Receipt, err error) api.Resubmitted {
+	result := api.Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq, Err: err}
+	if err != nil {
+		e := Error(err)
+		result.Error = &e
+	}
+	return result
+}
+
+// DeadLetterCounts returns how many dead letters q has, by the paths of its dead-letter queue and its transfer dead-letter queue.
+func DeadLetterCounts(q *broker.QueueInfo) map[string]int64 {
+	return map[string]int64{broker.FormatDeadLetterPath(q.Name): q.Counts.DeadLetter, broker.FormatTransferDeadLetterPath(q.Name): q.Counts.TransferDeadLetter}
+}

@@ -75,47 +75,49 @@ func NewServer(c *Client, opt ServerOptions) *Server {
 }
 
 // HandlerOption configures one handler.
-type HandlerOption func(*server.Handler)
+type HandlerOption func(*handler)
+
+type handler server.Handler
 
 // Concurrency sets how many attempts may run at once on all hosts together, like a plugin's max_queue_readers. The default is 4.
-func Concurrency(n int) HandlerOption { return func(h *server.Handler) { h.Concurrency = n } }
+func Concurrency(n int) HandlerOption { return func(h *handler) { h.Concurrency = n } }
 
 // Timeout sets when the context of an attempt ends. The default is 30 s.
-func Timeout(d time.Duration) HandlerOption { return func(h *server.Handler) { h.Timeout = d } }
+func Timeout(d time.Duration) HandlerOption { return func(h *handler) { h.Timeout = d } }
 
 // MaxPostponement sets how long a message may be postponed before it is dead-lettered. The default is 24 h.
 func MaxPostponement(d time.Duration) HandlerOption {
-	return func(h *server.Handler) { h.MaxPostponement = d }
+	return func(h *handler) { h.MaxPostponement = d }
 }
 
 // Top sets how many messages one attempt may have, like a plugin's top. The default is 1. Without [BatchWait], only messages of one session or
 // conversation group are joined.
-func Top(n int) HandlerOption { return func(h *server.Handler) { h.Top = n } }
+func Top(n int) HandlerOption { return func(h *handler) { h.Top = n } }
 
 // BatchWait joins up to [Top] unrelated plain messages into one attempt, like a plugin's batch_wait. None waits longer than d for others, and 0 takes
 // what is there. See [BatchFunc] and [native.Message.Retry].
-func BatchWait(d time.Duration) HandlerOption { return func(h *server.Handler) { h.BatchWait = &d } }
+func BatchWait(d time.Duration) HandlerOption { return func(h *handler) { h.BatchWait = &d } }
 
 // Name sets the name under which logs, spans and parley monitor show the handler. The default is its queue.
-func Name(name string) HandlerOption { return func(h *server.Handler) { h.Name = name } }
+func Name(name string) HandlerOption { return func(h *handler) { h.Name = name } }
 
 // Database runs each attempt in a transaction of that database of the config file, which commits together with the message. The handler gets it
 // from Message.Tx.
-func Database(name string) HandlerOption { return func(h *server.Handler) { h.Database = name } }
+func Database(name string) HandlerOption { return func(h *handler) { h.Database = name } }
 
 // Handle registers the handler of a queue, a subscription or a dead-letter queue. A queue that is not defined is created with default settings.
 // Start reports an invalid handler. Handle panics if it is called after Start.
 func (s *Server) Handle(queue string, h Handler, options ...HandlerOption) {
-	handler := server.Handler{Queue: queue, Handler: h}
+	added := handler{Queue: queue, Handler: h}
 	for _, option := range options {
-		option(&handler)
+		option(&added)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stop != nil {
 		panic("parley: Handle was called after Start; register all handlers first")
 	}
-	s.handlers = append(s.handlers, handler)
+	s.handlers = append(s.handlers, server.Handler(added))
 }
 
 // HandleFunc is Handle for a function.
@@ -196,7 +198,7 @@ func (s *Server) open(ctx context.Context, handlers []server.Handler) (*server.S
 	return server.Open(ctx, server.Options{
 		Client: s.client, Config: f, ReadConfig: readConfig, Handlers: handlers, NoApply: s.opt.NoApply, Name: s.opt.Name, Logger: s.opt.Logger,
 		DatabaseFixture: s.fixture,
-		Telemetry:       tracing.Options{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
+		Telemetry:       tracing.PipelineOptions{TracerProvider: s.opt.TracerProvider, MeterProvider: s.opt.MeterProvider, LoggerProvider: s.opt.LoggerProvider},
 	})
 }
 

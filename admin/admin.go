@@ -7,18 +7,18 @@
 package admin
 
 import (
-	"context"
-
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/hidden"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 )
 
 // Admin operates one namespace. It is safe for concurrent use.
 type Admin struct {
-	// LoadForTest is set by the host whose API this Admin serves. Without it there are no test runs.
-	LoadForTest func(ctx context.Context, plugin, version string, run func(*TestVersion) error) error
+	hiddenUseCases
 
 	client *client.Client
 	broker *redisbroker.Broker
@@ -28,12 +28,20 @@ type Admin struct {
 
 	requests *stranded.RequestFinder
 
-	histories histories
+	histories   histories
+	loadForTest inadmin.TestLoader // nil unless a host serves its API with this Admin
 }
+
+type hiddenUseCases = hidden.Field[inadmin.UseCases]
+
+// local implements inadmin.UseCases.
+type local struct{ *Admin }
 
 // New returns an Admin that uses c's connections.
 func New(c *client.Client) *Admin {
-	return &Admin{client: c, broker: c.Broker(), requests: new(stranded.RequestFinder)}
+	a := &Admin{client: c, broker: inclient.Store(c), requests: new(stranded.RequestFinder)}
+	*hidden.Of(a) = local{a}
+	return a
 }
 
 // Client returns the client that a was created with.

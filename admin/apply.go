@@ -7,25 +7,8 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/internal/config"
 	"parley/internal/model"
 )
-
-// ResolveDefinitions returns the entities of a config file, with the defaults that suit the namespace, and checks what they refer to.
-func (a *Admin) ResolveDefinitions(ctx context.Context, f *config.File) (broker.Definitions, error) {
-	if err := mayManage(ctx, wholeNamespace); err != nil {
-		return broker.Definitions{}, err
-	}
-	known, err := a.broker.Defined(ctx)
-	if err != nil {
-		return broker.Definitions{}, err
-	}
-	defs, err := f.Definitions(known.HasService)
-	if err != nil {
-		return defs, err
-	}
-	return defs, f.CheckUses(&defs, &known)
-}
 
 // PreviewApply returns the changes that applying defs would make.
 func (a *Admin) PreviewApply(ctx context.Context, defs broker.Definitions) ([]api.Change, error) {

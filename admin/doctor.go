@@ -15,12 +15,13 @@ import (
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/config/hostsettings"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
 // Doctor checks whether a Redis server is suitable, and leaves it as it was. It needs no open client, because Open rejects an unsuitable server.
 func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
-	info, err := redisbroker.Inspect(ctx, opt.Broker())
+	info, err := redisbroker.Inspect(ctx, inclient.Options(opt).ForStore())
 	if err != nil {
 		return api.Diagnosis{}, err
 	}
@@ -32,7 +33,7 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 }
 
 func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
-	info, err := redisbroker.InspectNamespace(ctx, opt.Broker())
+	info, err := redisbroker.InspectNamespace(ctx, inclient.Options(opt).ForStore())
 	if err != nil {
 		advice, level := "it could not be checked: "+err.Error(), api.LevelError
 		if errors.Is(err, broker.ErrFormat) { // the server is fit, and the finding about the format says the rest
@@ -49,7 +50,7 @@ func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.
 func MinimumACL(opt client.Options) (api.ACL, error) {
-	r, err := redisbroker.LeastRights(opt.Broker())
+	r, err := redisbroker.LeastRights(inclient.Options(opt).ForStore())
 	if err != nil {
 		return api.ACL{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/cases/jobcase"
 	"parley/internal/plugin/deploy"
@@ -61,17 +62,17 @@ func (a *Admin) recordJob(ctx context.Context, ref api.JobRef) (f *cases.File, g
 }
 
 // replayJob runs the case of a finished job, and compares the end with the job's.
-func (a *Admin) replayJob(ctx context.Context, req *api.ReplayRequest, opt ReplayOptions) (Replayed, error) {
+func (a *Admin) replayJob(ctx context.Context, req *api.ReplayRequest, opt inadmin.ReplayOptions) (inadmin.Replayed, error) {
 	if req.Commit || req.Live {
-		return Replayed{}, broker.ErrInvalid.With("the replay of a job changes nothing and makes no call").WithHint("; to repeat its work, run parley job rerun")
+		return inadmin.Replayed{}, broker.ErrInvalid.With("the replay of a job changes nothing and makes no call").WithHint("; to repeat its work, run parley job rerun")
 	}
 	f, gaps, job, err := a.recordJob(ctx, api.JobRef{Queue: req.Path, ID: req.JobID, UID: req.JobUID})
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	module, options, err := opt.Load(req.Path)
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	expected := f.Cases[0].Steps[len(f.Cases[0].Steps)-1].Want
 	if job.Status == broker.JobCompleted && !json.Valid(job.Result) { // as a text, an empty result or one that ends with an ellipsis would match others
@@ -79,12 +80,12 @@ func (a *Admin) replayJob(ctx context.Context, req *api.ReplayRequest, opt Repla
 	}
 	runner, err := cases.Open(module, opt.CacheDir, func(*config.Plugin) (guest.Options, error) { return options, nil })
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	defer runner.Close()
 	var ran *cases.Result
 	if err := runner.Each(ctx, f, func(string) bool { return true }, func(r *cases.Result) { ran = r }); err != nil {
-		return Replayed{}, fmt.Errorf("this version does not follow what job %q recorded: %w", req.JobID, err)
+		return inadmin.Replayed{}, fmt.Errorf("this version does not follow what job %q recorded: %w", req.JobID, err)
 	}
 	end := cases.Want{Outcome: cases.Released} // a call without an answer has stopped it
 	if len(ran.Steps) == len(ran.Case.Steps) {
@@ -94,7 +95,7 @@ func (a *Admin) replayJob(ctx context.Context, req *api.ReplayRequest, opt Repla
 	for i := range ran.Steps {
 		end.Logs = append(end.Logs, ran.Steps[i].Logs...)
 	}
-	replay, err := NewReplay(&end, deploy.Digest(module))
+	replay, err := newReplay(&end, deploy.Digest(module))
 	replay.Status, replay.Result, replay.NotRecorded = end.Status, end.Result, gaps
 	end.SetResult([]byte(end.Result))
 	replay.ResultBase64 = end.ResultBase64
@@ -103,5 +104,5 @@ func (a *Admin) replayJob(ctx context.Context, req *api.ReplayRequest, opt Repla
 			replay.Differences = append(replay.Differences, fmt.Sprintf("%s: recorded %s, now %s", strings.TrimSuffix(d.Field, "_base64"), d.Want, d.Got))
 		}
 	}
-	return Replayed{replay, end}, err
+	return inadmin.Replayed{Replay: replay, Case: end}, err
 }

@@ -3,11 +3,13 @@ package admin
 import (
 	"context"
 	"errors"
+	"maps"
 
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/diagnose/jobview"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/convert"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/model/jobhistory"
@@ -21,16 +23,29 @@ type histories struct {
 	dialogs map[string]dialogarchive.Store
 }
 
-// WithHistory returns an Admin that also finds what queues keep in these databases with the settings jobs.history and archive_database.
-func (a *Admin) WithHistory(databases ...*postgres.Database) *Admin {
+// WithHistory returns an Admin that also finds what queues keep in a PostgreSQL database with the settings jobs.history and archive_database.
+// database is its name in the config file. It connects when it first reads, and closes with the client. Call it once for each database.
+func (a *Admin) WithHistory(database, url string) (*Admin, error) {
+	db, err := postgres.Open(a.broker, postgres.Options{Name: database, URL: url, Namespace: a.broker.Namespace()})
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(inclient.Of(a.client).Closed, db.Close)
 	with := New(a.client)
+	with.histories = a.histories
+	local{with}.UseDatabases(db)
+	return with, nil
+}
+
+func (a local) UseDatabases(databases ...*postgres.Database) {
 	stores := histories{map[string]jobhistory.Store{}, map[string]dialogarchive.Store{}}
+	maps.Copy(stores.jobs, a.histories.jobs)
+	maps.Copy(stores.dialogs, a.histories.dialogs)
 	for _, db := range databases {
 		name, store := db.JobHistory()
 		stores.jobs[name], stores.dialogs[name] = store, db.DialogArchive()
 	}
-	with.histories = stores
-	return with
+	a.histories = stores
 }
 
 // errNoDatabase is the cause when a queue has a history that this process cannot read.

@@ -31,7 +31,7 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	case f.Empty():
 		return defs, nil, broker.ErrInvalid.With("the document defines no entities: give it a list such as queues")
 	}
-	defs, err = a.ResolveDefinitions(ctx, f)
+	defs, err = f.Resolve(ctx, a.broker)
 	if err != nil {
 		return defs, nil, err
 	}

@@ -12,33 +12,23 @@ import (
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/model"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
 )
 
-// ReplayOptions is the part of a replay that only a local caller can supply.
-type ReplayOptions struct {
-	// Load returns the module for a dead letter of queue, with its grants, config, secrets and limits as a host has them. A live or committed
-	// replay requires it. Without it, the module is the request's, and gets what its manifest asks for.
-	Load     func(queue string) (module []byte, options guest.Options, err error)
-	CacheDir string // for compiled code; "" for none
-	// Database returns the transactions of the plugin that Load returned. It returns nil if that has no database.
-	Database func() (host.Database, error)
+// ReplayDeadLetter runs a dead letter, or a finished job, through a plugin version that gets what its manifest asks for. The dead letter stays and no
+// effect happens. cacheDir is for compiled code.
+func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, cacheDir string) (api.Replay, error) {
+	replayed, err := local{a}.ReplayWith(ctx, req, inadmin.ReplayOptions{CacheDir: cacheDir})
+	return replayed.Replay, err
 }
 
-// Replayed is the result of a replay.
-type Replayed struct {
-	api.Replay
-	Case cases.Want `json:"-"` // the same in the form of a plugin test's expectation
-}
-
-// ReplayDeadLetter runs a dead letter, or a finished job, through a plugin version. Unless req.Commit is set, the dead letter stays and no effect happens.
-// If the attempt ran but could not be committed, the result has its Outcome beside the error.
-func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt ReplayOptions) (Replayed, error) {
+func (a local) ReplayWith(ctx context.Context, req api.ReplayRequest, opt inadmin.ReplayOptions) (inadmin.Replayed, error) {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	isConfigured := opt.Load != nil
 	if !isConfigured {
@@ -48,32 +38,32 @@ func (a *Admin) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest, opt
 		return a.replayJob(ctx, &req, opt)
 	}
 	if (req.Commit || req.Live) && !isConfigured {
-		return Replayed{}, broker.ErrInvalid.With("a live or committed replay needs the plugin's grants from a host's config file").
+		return inadmin.Replayed{}, broker.ErrInvalid.With("a live or committed replay needs the plugin's grants from a host's config file").
 			WithHint(": run parley plugin replay --config FILE")
 	}
 	letter, err := a.DeadLetter(ctx, req.Path, req.SequenceNumber)
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	m := letter.Stored
 	if m.Dead.Raw != nil {
-		return Replayed{}, broker.ErrResubmitMalformed
+		return inadmin.Replayed{}, broker.ErrResubmitMalformed
 	}
 	if m.JobUID != "" {
 		if job, err := a.broker.Job(ctx, m.Dead.Source, m.MessageID, m.JobUID); err == nil && job.Version != "" {
-			return Replayed{}, broker.ErrNotForJobs.With("the dead letter is a step of workflow %q, which needs its journal; retry the job instead", job.ID).
+			return inadmin.Replayed{}, broker.ErrNotForJobs.With("the dead letter is a step of workflow %q, which needs its journal; retry the job instead", job.ID).
 				WithHint(", or replay it with --job")
 		}
 	}
 	module, options, err := opt.Load(m.Dead.Source)
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	options.Peeker, options.Retainer, options.CacheDir = a.broker, a.broker, opt.CacheDir
 	run := replayRun{live: req.Commit || req.Live, commit: req.Commit}
 	if run.live && opt.Database != nil {
 		if run.database, err = opt.Database(); err != nil {
-			return Replayed{}, err
+			return inadmin.Replayed{}, err
 		}
 	}
 	result, settlement, err := a.attempt(ctx, m, module, options, run)
@@ -116,14 +106,14 @@ type replayRun struct {
 }
 
 // attempt runs a module on a dead letter as if it had been resubmitted. The broker checks the effects, but applies none.
-func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, run replayRun) (Replayed, *model.Settlement, error) {
+func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, options guest.Options, run replayRun) (inadmin.Replayed, *model.Settlement, error) {
 	unit, err := a.replayUnit(ctx, m)
 	if err != nil {
-		return Replayed{}, nil, err
+		return inadmin.Replayed{}, nil, err
 	}
 	plugin, err := guest.Load(ctx, module, options)
 	if err != nil {
-		return Replayed{}, nil, err
+		return inadmin.Replayed{}, nil, err
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
 	invocation := &host.Invocation{
@@ -141,7 +131,7 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 		ran, err = a.runInTransaction(ctx, run.database, plugin, invocation, m, run.commit)
 	}
 	if err := cmp.Or(ctx.Err(), err); err != nil {
-		return Replayed{}, nil, err
+		return inadmin.Replayed{}, nil, err
 	}
 	shown := ran
 	shown.Settlement.Effects = slices.DeleteFunc(slices.Clone(ran.Settlement.Effects), func(e model.Effect) bool { return e.Kind == model.EffectReceipt })
@@ -149,16 +139,16 @@ func (a *Admin) attempt(ctx context.Context, m *broker.Message, module []byte, o
 	if unit.Group != "" {
 		want.SetState(model.StateAfter(unit.State, ran.Settlement.Effects))
 	}
-	replay, err := NewReplay(&want, plugin.Digest())
+	replay, err := newReplay(&want, plugin.Digest())
 	if err != nil {
-		return Replayed{}, nil, err
+		return inadmin.Replayed{}, nil, err
 	}
 	replay.StoppedCall = stopped
-	return Replayed{replay, want}, &ran.Settlement, nil
+	return inadmin.Replayed{Replay: replay, Case: want}, &ran.Settlement, nil
 }
 
-// NewReplay converts the result of an attempt by the version digest.
-func NewReplay(w *cases.Want, digest string) (api.Replay, error) {
+// newReplay converts the result of an attempt by the version digest.
+func newReplay(w *cases.Want, digest string) (api.Replay, error) {
 	r := api.Replay{
 		Digest: digest, Outcome: w.Outcome, LastError: w.LastError, Reason: w.Reason, Description: w.Description,
 		Staged: []any{}, State: w.Values(), Logs: w.Logs,
@@ -200,6 +190,3 @@ func (a *Admin) replayUnit(ctx context.Context, m *broker.Message) (*model.Unit,
 	}
 	return unit, nil
 }
-
-// Text returns the result as a plugin test states it.
-func (r *Replayed) Text() ([]byte, error) { return cases.Text(&r.Case) }

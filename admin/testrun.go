@@ -11,23 +11,17 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/model/caller"
 	"parley/internal/plugin/cases"
 )
 
-// TestVersion is a plugin version that a host has loaded for one test run.
-type TestVersion struct {
-	*guest.Plugin
-	Queue   string
-	Secrets *guest.Secrets
-	Count   func(*host.Result) // adds an attempt to the plugin's usage
-}
-
 // testRunSlack is what a test run may take beyond the time limit of one attempt, which bounds all steps of a workflow together.
 const testRunSlack = 10 * time.Second
 
-// TryPlugin runs a message through a stored version of a plugin, with the grants, limits and secrets that it has on this host. Nothing is committed.
-func (a *Admin) TryPlugin(ctx context.Context, req api.TryRequest) (result Replayed, err error) {
+func (a local) UseTestLoader(load inadmin.TestLoader) { a.loadForTest = load }
+
+func (a local) TryPlugin(ctx context.Context, req api.TryRequest) (result inadmin.Replayed, err error) {
 	if onlyDeploys(ctx) && !req.LiveHTTP {
 		err = mayDeploy(ctx, req.Plugin)
 	} else if err = principal(ctx).CheckRole(api.PermissionManage); err == nil {
@@ -36,12 +30,12 @@ func (a *Admin) TryPlugin(ctx context.Context, req api.TryRequest) (result Repla
 	switch m := &req.Message; {
 	case err != nil:
 		return result, err
-	case a.LoadForTest == nil:
+	case a.loadForTest == nil:
 		return result, broker.ErrInvalid.With("a test run needs a host, which has the plugin's grants and secrets").WithHint(": add --remote with the URL of its API")
 	case m.TTL != 0 || m.Delay != 0 || m.Debounce != 0 || !m.At.IsZero():
 		return result, broker.ErrInvalid.With("a test run begins at once, so its message takes no delay and no time to live")
 	}
-	err = a.LoadForTest(ctx, req.Plugin, req.Version, func(version *TestVersion) (err error) {
+	err = a.loadForTest(ctx, req.Plugin, req.Version, func(version *inadmin.TestVersion) (err error) {
 		result, err = a.try(ctx, &req, version)
 		return err
 	})
@@ -51,14 +45,14 @@ func (a *Admin) TryPlugin(ctx context.Context, req api.TryRequest) (result Repla
 	return result, err
 }
 
-func (a *Admin) try(ctx context.Context, req *api.TryRequest, version *TestVersion) (Replayed, error) {
+func (a *Admin) try(ctx context.Context, req *api.TryRequest, version *inadmin.TestVersion) (inadmin.Replayed, error) {
 	q, err := a.broker.Queue(ctx, broker.ParsePath(version.Queue).Entity)
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	now, err := a.broker.Activity().Now(ctx)
 	if err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	limit := version.Info().Limits.Time + testRunSlack
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, broker.ErrInvalid.With("the test run took longer than %v; give it a smaller input", limit))
@@ -81,14 +75,14 @@ func (a *Admin) try(ctx context.Context, req *api.TryRequest, version *TestVersi
 		return ran, nil
 	})
 	if err := cmp.Or(context.Cause(ctx), err); err != nil {
-		return Replayed{}, err
+		return inadmin.Replayed{}, err
 	}
 	redactAll(reflect.ValueOf(&want), version.Secrets)
-	replay, err := NewReplay(&want, version.Digest())
+	replay, err := newReplay(&want, version.Digest())
 	want.SetResult([]byte(want.Result))
 	replay.Status, replay.Result, replay.ResultBase64, replay.WaitsFor = want.Status, want.Result, want.ResultBase64, want.WaitsFor
 	replay.StoppedCall, replay.Calls = stopped, calls
-	return Replayed{replay, want}, err
+	return inadmin.Replayed{Replay: replay, Case: want}, err
 }
 
 // redactAll removes the secrets from each string and byte slice that v leads to.

@@ -105,15 +105,14 @@ func (a *Admin) supplyStepResult(ctx context.Context, ref api.JobRef, result []b
 // only together with its parent and children on the queue. It calls report for each one that is pinned to another version. The replay runs here, with
 // no step, and without the hosts' config and secrets. cacheDir is for compiled code.
 func (a *Admin) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, cacheDir string, report func(api.JobUpgrade) error) error {
-	return a.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
+	return local{a}.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
 		_, options, err := a.loadUnconfigured(ctx, &api.ReplayRequest{Plugin: req.Queue, Module: module})
 		options.CacheDir = cacheDir
 		return options, err
 	}, report)
 }
 
-// UpgradeJobsWith is UpgradeJobs for a plugin that needs its config, variables or secrets outside its steps. optionsFor supplies them.
-func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, optionsFor func(module []byte) (guest.Options, error), report func(api.JobUpgrade) error) error {
+func (a local) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, optionsFor func(module []byte) (guest.Options, error), report func(api.JobUpgrade) error) error {
 	if err := mayManage(ctx, wholeNamespace); err != nil {
 		return err
 	}
@@ -139,7 +138,7 @@ func (a *Admin) UpgradeJobsWith(ctx context.Context, req api.UpgradeRequest, opt
 		return err
 	}
 	defer func() { _ = plugin.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	upgrade := treeUpgrade{admin: a, req: &req, target: a.moveTarget(req.Queue, plugin), report: report, visited: map[string]bool{}}
+	upgrade := treeUpgrade{admin: a.Admin, req: &req, target: a.moveTarget(req.Queue, plugin), report: report, visited: map[string]bool{}}
 	if req.Recover {
 		if upgrade.withdrawn, err = a.withdrawnVersions(ctx, req.Queue); err != nil {
 			return err

@@ -8,21 +8,23 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"sync"
+	"time"
 
 	"parley/broker/redisbroker"
+	"parley/internal/diagnose/observe"
+	"parley/internal/hidden"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
-	"parley/internal/system/buildinfo"
 	"parley/internal/text/optionnames"
 )
 
 // Defaults of Options.
 const (
-	DefaultURL       = "redis://127.0.0.1:6379"
-	DefaultNamespace = "default"
+	DefaultURL       = inclient.DefaultURL       // Redis on this machine
+	DefaultNamespace = inclient.DefaultNamespace // "default"
 )
 
 // Credentials are the passwords and TLS files that are not part of the URL.
@@ -47,27 +49,15 @@ func URLForms() []string {
 	return forms
 }
 
-// Broker returns the equivalent options of package redisbroker.
-func (o Options) Broker() redisbroker.Options {
-	opt := redisbroker.Options{
-		URL: cmp.Or(o.URL, DefaultURL), Credentials: o.Credentials, Namespace: cmp.Or(o.Namespace, DefaultNamespace),
-		AllowEviction: o.AllowEviction, ClientName: o.Name, Build: buildinfo.Current().Version,
-	}
-	if o.Logger != nil {
-		opt.Log = o.Logger.Warn
-	}
-	return opt
-}
-
 // Client is a connection pool to one namespace. It is safe for concurrent use, and combines concurrent sends into fewer Redis calls.
 type Client struct {
+	parts
 	broker  *redisbroker.Broker
 	options Options
 	sender  model.Sender
 	dialogs model.Dialogs
-	tracer  Tracer // nil: sends are not traced
 
-	telemetry Telemetry // nil: deliveries are not observed
+	telemetry observe.Client // nil: sends and deliveries are not observed
 
 	uncertainPaths *sync.Map // those whose last receive had a message that a dead receiver had prefetched
 
@@ -75,48 +65,48 @@ type Client struct {
 	markClosed context.CancelFunc
 }
 
+type parts = hidden.Field[inclient.Parts]
+
 // Open connects to Redis and checks that the server is suitable.
 func Open(ctx context.Context, opt Options) (*Client, error) {
-	b, err := redisbroker.Open(ctx, opt.Broker())
+	b, err := redisbroker.Open(ctx, inclient.Options(opt).ForStore())
 	if err != nil {
 		return nil, optionnames.Reword(err)
 	}
-	return New(b, opt), nil
+	return newClient(b, opt), nil
 }
 
 // OpenEmbedded starts an in-memory broker inside this process, for tests and demos. Close discards its data.
 func OpenEmbedded(ctx context.Context, opt Options) (*Client, error) {
-	b, err := redisbroker.OpenEmbedded(ctx, opt.Broker())
+	b, err := redisbroker.OpenEmbedded(ctx, inclient.Options(opt).ForStore())
 	if err != nil {
 		return nil, err
 	}
 	opt.URL = b.URL()
-	return New(b, opt), nil
+	return newClient(b, opt), nil
 }
 
-// New wraps a broker that was opened with opt. Closing the client closes the broker.
-func New(b *redisbroker.Broker, opt Options) *Client {
+func init() {
+	inclient.Wrap = func(b *redisbroker.Broker) any { return newClient(b, Options{}) }
+}
+
+// newClient wraps a broker that was opened with opt. Closing the client closes the broker.
+func newClient(b *redisbroker.Broker, opt Options) *Client {
 	closed, cancel := context.WithCancel(context.Background())
-	return &Client{broker: b, options: opt, sender: b, dialogs: b, uncertainPaths: new(sync.Map), closed: closed, markClosed: cancel}
+	c := &Client{broker: b, options: opt, sender: b, dialogs: b, uncertainPaths: new(sync.Map), closed: closed, markClosed: cancel}
+	*inclient.Of(c) = inclient.Parts{Store: b, Closed: closed, WorkflowTasks: c.workflowTasks}
+	return c
 }
 
-// Tracer adds spans and trace context to sends. *tracing.Telemetry implements it.
-type Tracer interface {
-	// Sender wraps sends to queues and topics.
-	Sender(next model.Sender) model.Sender
-	// Dialogs wraps sends on conversations.
-	Dialogs(next model.Dialogs) model.Dialogs
-}
+// Broker is the broker of a client, as far as a test controls it.
+type Broker struct{ store *redisbroker.Broker }
 
-// WithTracer returns a client that shares c's connections and traces its sends.
-func (c *Client) WithTracer(t Tracer) *Client {
-	traced := *c
-	traced.sender, traced.dialogs, traced.tracer = t.Sender(c.broker), t.Dialogs(c.broker), t
-	return &traced
-}
+// Broker returns the broker that c is connected to.
+func (c *Client) Broker() Broker { return Broker{c.broker} }
 
-// Broker returns the underlying broker, for what neither client nor admin offers.
-func (c *Client) Broker() *redisbroker.Broker { return c.broker }
+// SetClockAhead sets the clock of an embedded broker ahead of the machine's by d. Sleeps, delays, timers and retries become due, and locks expire.
+// On Redis it does nothing.
+func (b Broker) SetClockAhead(d time.Duration) { b.store.SetClockAhead(d) }
 
 // Options returns the options that c was opened with. They may contain passwords.
 func (c *Client) Options() Options { return c.options }

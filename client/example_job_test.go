@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 )
 
 // embeddedJobs opens an in-memory broker with the job queue "reports".
@@ -18,7 +19,7 @@ func embeddedJobs(ctx context.Context) *client.Client {
 	}
 	reports := broker.DefaultQueue("reports", false)
 	reports.Jobs, reports.OnDeadLetter = broker.DefaultJobs(), "park"
-	if _, err = c.Broker().Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{reports}}, false); err != nil {
+	if _, err = inclient.Store(c).Apply(ctx, broker.Definitions{Queues: []broker.QueueSettings{reports}}, false); err != nil {
 		log.Fatal(err)
 	}
 	return c

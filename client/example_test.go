@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 )
 
 // embedded opens an in-memory broker with the queue "orders" and two services.
@@ -16,7 +17,7 @@ func embedded(ctx context.Context) *client.Client {
 	if err != nil {
 		log.Fatal(err)
 	}
-	_, err = c.Broker().Apply(ctx, broker.Definitions{
+	_, err = inclient.Store(c).Apply(ctx, broker.Definitions{
 		Queues: []broker.QueueSettings{broker.DefaultQueue("orders", false), broker.DefaultQueue("web", true), broker.DefaultQueue("stock", true)},
 		Services: []broker.Service{
 			{Name: "Web", Queue: "web"},

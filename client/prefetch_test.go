@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -18,9 +19,9 @@ func TestWhatADeadReceiverHadPrefetchedIsNotReleasedOverAndOver(t *testing.T) {
 	_, err := r.Receive(t.Context(), request)
 	r.check(err)
 	redistest.Eventually(t, "the locks have expired", func() bool {
-		_, err := r.Broker().Maintain(t.Context())
+		_, err := inclient.Store(r).Maintain(t.Context())
 		r.check(err)
-		queue, err := r.Broker().Queue(t.Context(), "q")
+		queue, err := inclient.Store(r).Queue(t.Context(), "q")
 		return err == nil && queue.Counts.Ready == count
 	})
 	request.Lock = time.Minute
@@ -30,7 +31,7 @@ func TestWhatADeadReceiverHadPrefetchedIsNotReleasedOverAndOver(t *testing.T) {
 			t.Fatalf("got %d uncertain messages for one handler: %v", len(got), err)
 		}
 	}
-	page, err := r.Broker().ListJobs(t.Context(), "q", broker.JobRunning, "", count)
+	page, err := inclient.Store(r).ListJobs(t.Context(), "q", broker.JobRunning, "", count)
 	if err != nil || len(page.Jobs) != count || page.Jobs[0].Attempt > 3 {
 		t.Errorf("got %+v, %v; want at most the lost delivery, one release and this one", page.Jobs, err)
 	}

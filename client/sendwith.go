@@ -14,8 +14,8 @@ import (
 func (c *Client) SendWith(ctx context.Context, queue string, opt api.SendOptions, messages ...api.Outgoing) (api.Sent, error) {
 	call := &sendWithOptions{to: c.broker, options: opt}
 	var sender model.Sender = call
-	if c.tracer != nil {
-		sender = c.tracer.Sender(call)
+	if c.telemetry != nil {
+		sender = c.telemetry.Sender(call)
 	}
 	stored, err := sender.Send(ctx, queue, messages...)
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *Client) SendWith(ctx context.Context, queue string, opt api.SendOptions
 	return api.Sent{Receipts: newReceipts(stored), Replayed: call.replayed}, nil
 }
 
-// sendWithOptions is one send as a model.Sender, so that a Tracer can wrap it.
+// sendWithOptions is one send as a model.Sender, so that telemetry can wrap it.
 type sendWithOptions struct {
 	to       model.OptionSender
 	options  api.SendOptions

@@ -5,29 +5,18 @@ import (
 	"context"
 
 	"parley/broker"
+	"parley/internal/diagnose/observe"
+	"parley/internal/hidden"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
-	"parley/internal/workflow"
 )
 
-// Telemetry is a Tracer that also makes a span and metrics of each delivery. *tracing.Telemetry implements it.
-type Telemetry interface {
-	Tracer
-	// Received begins the attempt at d. It returns ctx with the attempt's span, and that span's traceparent or "".
-	Received(ctx context.Context, path string, d model.Delivery) (context.Context, string)
-	// Settling precedes settlements, and returns the function that takes their results. locked looks up the tokens
-	// that another process received.
-	Settling(path, client string, all []model.TokenSettlement, locked func(tokens []string) []model.Delivery) func([]model.SettleResult)
-	// Advancing precedes a write to the journal of a worker's workflow, and returns the function to call once it is stored.
-	Advancing(path string, d model.Delivery, round *workflow.Round) (stored func())
-	// Died ends an attempt whose lock expired.
-	Died(*model.DeadAttempt)
-}
-
-// WithTelemetry is WithTracer for a client that also receives: each delivery is an attempt with a span and metrics.
-// The process that settles a delivery reports it, or else the one that finds its lock expired.
-func (c *Client) WithTelemetry(t Telemetry) *Client {
-	observed := c.WithTracer(t)
-	observed.telemetry = t
+// WithTelemetry takes a *tracing.Telemetry, and returns a client that shares c's connections. Its sends are traced, and each delivery is an attempt
+// with a span and metrics. The process that settles a delivery reports it, or else the one that finds its lock expired.
+func (c *Client) WithTelemetry(telemetry observe.Telemetry) *Client {
+	t, observed := *hidden.Of(telemetry), new(*c)
+	observed.sender, observed.dialogs, observed.telemetry = t.Sender(c.broker), t.Dialogs(c.broker), t
+	inclient.Of(observed).WorkflowTasks = observed.workflowTasks
 	c.broker.ObserveReaped(t.Died)
 	return observed
 }
@@ -53,7 +42,7 @@ func (c *Client) settleTokens(ctx context.Context, path string, all []model.Toke
 	return results, err
 }
 
-// signalSender is one signal as a model.Sender, so that a Tracer can wrap it.
+// signalSender is one signal as a model.Sender, so that telemetry can wrap it.
 type signalSender struct {
 	to     model.Workflows
 	uid    string

@@ -12,12 +12,12 @@ import (
 // SignalJob gives a workflow a named value, which it keeps until it awaits it. It returns [broker.ErrJobStatus] if the job has ended.
 func (c *Client) SignalJob(ctx context.Context, ref api.JobRef, signal api.Signal) (api.Job, error) {
 	return callJob(ctx, ref, func(ctx context.Context, queue, id, uid string) (broker.Job, error) {
-		if c.tracer == nil {
+		if c.telemetry == nil {
 			return c.broker.SignalJob(ctx, queue, id, uid, signal)
 		}
 		call := &signalSender{to: c.broker, uid: uid, signal: signal}
 		carrier := broker.Outgoing{MessageID: id, Body: signal.Body, Properties: map[string]string{broker.PropertyTraceparent: signal.Traceparent}}
-		_, err := c.tracer.Sender(call).Send(ctx, queue, carrier)
+		_, err := c.telemetry.Sender(call).Send(ctx, queue, carrier)
 		return call.job, err
 	})
 }
@@ -51,8 +51,7 @@ func (c *Client) JobWithSteps(ctx context.Context, ref api.JobRef) (api.Job, err
 	return job, nil
 }
 
-// WorkflowTasks serves the HTTP API's routes for workflows in Node and Python. Its result's type is internal: a Go program uses parley.Workflow.
-func (c *Client) WorkflowTasks() *workflow.Dispatcher {
+func (c *Client) workflowTasks() *workflow.Dispatcher {
 	p := &workflow.Dispatcher{Engine: workflow.Engine{Store: c.broker}, Broker: c.broker, Received: c.beginAttempt, Settle: c.settleTokens}
 	if c.telemetry != nil {
 		p.Observe = c.telemetry.Advancing

@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
@@ -34,7 +35,7 @@ const inDatabase = "archive_database: shop"
 
 func newArchiveDesk(t testing.TB, server *pgtest.Server, settings string, options ...redistest.Option) archiveDesk {
 	d := archiveDesk{historyDesk: newHistoryDesk(t, server, "", options...)}
-	d.broker = d.client.Broker()
+	d.broker = inclient.Store(d.client)
 	db := must(postgres.Open(d.broker, postgres.Options{Name: "shop", URL: d.pg.URL, Namespace: d.client.Namespace()}))
 	t.Cleanup(db.Close)
 	d.archive = db.DialogArchive()

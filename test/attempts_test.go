@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
@@ -57,10 +58,10 @@ func TestAttemptsAreListedAndTracedWithoutACollector(t *testing.T) {
 		go func() { ended <- s.Run(running) }()
 		defer func() { stop(); <-ended; s.Close() }()
 		for _, m := range [][3]string{{"quick", "Book", "ada"}, {"slow", "Book", "bob"}, {"fails", "Refund", "ada"}} {
-			must(c.Broker().Send(ctx, "in", broker.Outgoing{MessageID: m[0], Type: m[1], Body: []byte(m[2])}))
+			must(inclient.Store(c).Send(ctx, "in", broker.Outgoing{MessageID: m[0], Type: m[1], Body: []byte(m[2])}))
 		}
 		crash := broker.Step{Kind: model.StepAttempt, At: time.Now().Add(-time.Hour), Queue: "manual", MessageID: "crashed", Reason: model.ReasonHostCrash}
-		if err := c.Broker().KeepSteps(ctx, []broker.Step{crash}); err != nil {
+		if err := inclient.Store(c).KeepSteps(ctx, []broker.Step{crash}); err != nil {
 			t.Fatal(err)
 		}
 		a := admin.New(c)

@@ -26,6 +26,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
@@ -145,7 +146,7 @@ func asOperator(t *testing.T) context.Context {
 
 func (x *attemptRig) stallReaders(s *server.Server) {
 	var renewals atomic.Int32 // the first may only load the script
-	s.Client().Broker().ObserveScripts(func(script string, _ time.Duration) {
+	inclient.Store(s.Client()).ObserveScripts(func(script string, _ time.Duration) {
 		if script == "renew" && x.name == "lost lock" && renewals.Add(1) > 1 {
 			<-x.resumed
 		}
@@ -154,7 +155,7 @@ func (x *attemptRig) stallReaders(s *server.Server) {
 
 // run returns the traceparents that an external consumer got.
 func (x *attemptRig) run() (told []string) {
-	b := x.hosts[0].Client().Broker()
+	b := inclient.Store(x.hosts[0].Client())
 	resume := sync.OnceFunc(func() { close(x.resumed) })
 	defer resume()
 	x.send("a", x.body, map[string]string{"traceparent": senderSpan})
@@ -265,7 +266,7 @@ func TestAGoConsumerWorksInTheSpanOfItsAttempt(t *testing.T) {
 	telemetry := must(tracing.Setup(ctx, tracing.Options{TracerProvider: sdktrace.NewTracerProvider(sdktrace.WithSyncer(x))}))
 	c := must(parley.Open(ctx, x.redis)).WithTelemetry(telemetry)
 	defer c.Close()
-	must(c.Broker().Send(ctx, "in", api.Outgoing{}))
+	must(inclient.Store(c).Send(ctx, "in", api.Outgoing{}))
 	must(c.Receive(ctx, api.ReceiveRequest{Path: "in", Lock: 100 * time.Millisecond}))
 	var inside trace.SpanContext
 	for d, err := range c.Messages(ctx, "in") {
@@ -286,7 +287,7 @@ func TestEveryHostPassesTraceContextOn(t *testing.T) {
 	for name, baggage := range map[string]string{"none": "a=1,b c,d=2", "metrics": "a=1,b c,d=2", "spans": "a=1,d=2"} {
 		t.Run(name, func(t *testing.T) {
 			x := newTracedHosts(t)
-			x.telemetry = map[string]tracing.Options{"metrics": {Prometheus: "127.0.0.1:0"}, "spans": x.telemetry}[name]
+			x.telemetry = map[string]tracing.PipelineOptions{"metrics": {Prometheus: "127.0.0.1:0"}, "spans": x.telemetry}[name]
 			forward := func(_ context.Context, m *parley.Message) error { return m.Send("out", parley.Outgoing{}) }
 			s := x.start("queues: [{name: in}, {name: out}]", server.Handler{Queue: "in", Handler: parley.HandlerFunc(forward)})
 			x.send("a", "", map[string]string{"Traceparent": senderSpan, "tracestate": "v=1", "baggage": "a=1,b c,d=2"})

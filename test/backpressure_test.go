@@ -16,6 +16,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -63,12 +64,12 @@ func startFanOutHost(t *testing.T, url string) (kill func()) {
 // consumeSome completes up to most messages of a queue, and returns them.
 func consumeSome(c *parley.Client, queue string, most int) (messages []broker.Message) {
 	var settlements []model.TokenSettlement
-	for _, d := range must(c.Broker().Receive(ctx, queue, model.ReceiveOptions{Max: most, Top: most, Wait: 100 * time.Millisecond})) {
+	for _, d := range must(inclient.Store(c).Receive(ctx, queue, model.ReceiveOptions{Max: most, Top: most, Wait: 100 * time.Millisecond})) {
 		messages = append(messages, d.Unit.Messages[0])
 		settlements = append(settlements, model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit}})
 	}
 	if len(settlements) > 0 {
-		must(c.Broker().SettleMany(ctx, queue, settlements))
+		must(inclient.Store(c).SettleMany(ctx, queue, settlements))
 	}
 	return messages
 }
@@ -103,7 +104,7 @@ func TestAFanOutOfTenTimesRedisArrivesWholeThroughAKill(t *testing.T) {
 			openSmallRedis(t, url, "[{name: in}]")
 			c := openAt(t, url)
 			for i := range sessions * perSession {
-				must(c.Broker().Send(ctx, "in", broker.Outgoing{SessionID: fmt.Sprint(i % sessions), Body: fmt.Append(nil, i/sessions)}))
+				must(inclient.Store(c).Send(ctx, "in", broker.Outgoing{SessionID: fmt.Sprint(i % sessions), Body: fmt.Append(nil, i/sessions)}))
 			}
 			kill := startFanOutHost(t, url)
 			if q := awaitHold(t, c, "in", "full_target", "out"); !hasIncident(q, "in is held back for out") || len(q.Incidents) != 1 {
@@ -126,7 +127,7 @@ func TestAFanOutOfTenTimesRedisArrivesWholeThroughAKill(t *testing.T) {
 				}
 			}
 			redistest.Eventually(t, "nothing to be left", func() bool {
-				return must(c.Broker().Queue(ctx, "in")).Counts.Total+must(c.Broker().Queue(ctx, "out")).Counts.Total == 0
+				return must(inclient.Store(c).Queue(ctx, "in")).Counts.Total+must(inclient.Store(c).Queue(ctx, "out")).Counts.Total == 0
 			})
 		})
 	}
@@ -137,8 +138,8 @@ func TestAFanOutWithDefaultSettingsStopsAtItsMaxSize(t *testing.T) {
 	t.Parallel()
 	c := openAt(t, redistest.Start(t, redistest.MaxMemory("32mb")).URL())
 	const queues = "[{name: in, max_size: 1MiB}, {name: out, max_size: 1MiB}, {name: other}]"
-	openSmallRedis(t, c.Broker().URL(), queues)
-	must(c.Broker().Send(ctx, "in", make([]broker.Outgoing, 500)...))
+	openSmallRedis(t, inclient.Store(c).URL(), queues)
+	must(inclient.Store(c).Send(ctx, "in", make([]broker.Outgoing, 500)...))
 	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: "queues: " + queues})
 	s.HandleFunc("in", fanOut(100, 2000), parley.Concurrency(4))
 	startServer(t, s)
@@ -146,10 +147,10 @@ func TestAFanOutWithDefaultSettingsStopsAtItsMaxSize(t *testing.T) {
 	for consumed := 0; consumed < 3000; {
 		redistest.Eventually(t, "more rows", func() bool { n := len(consumeSome(c, "out", 50)); consumed += n; return n > 0 })
 	}
-	if after := must(c.Broker().Queue(ctx, "in")); after.Counts.TransferDeadLetter != before.Counts.TransferDeadLetter {
+	if after := must(inclient.Store(c).Queue(ctx, "in")); after.Counts.TransferDeadLetter != before.Counts.TransferDeadLetter {
 		t.Errorf("the transfer dead letters have grown from %d to %d", before.Counts.TransferDeadLetter, after.Counts.TransferDeadLetter)
 	}
-	must(c.Broker().Send(ctx, "other", broker.Outgoing{}))
+	must(inclient.Store(c).Send(ctx, "other", broker.Outgoing{}))
 }
 
 func TestAHandlerThatFeedsItselfStopsWhenRedisIsFull(t *testing.T) {
@@ -159,8 +160,8 @@ func TestAHandlerThatFeedsItselfStopsWhenRedisIsFull(t *testing.T) {
 	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: "queues: [{name: out}, {name: other}]"})
 	s.HandleFunc("out", fanOut(2, 5000))
 	startServer(t, s)
-	must(c.Broker().Send(ctx, "other", make([]broker.Outgoing, 10)...))
-	must(c.Broker().Send(ctx, "out", broker.Outgoing{}))
+	must(inclient.Store(c).Send(ctx, "other", make([]broker.Outgoing, 10)...))
+	must(inclient.Store(c).Send(ctx, "out", broker.Outgoing{}))
 	if q := awaitHold(t, c, "out", "redis_full", "out"); q.Bytes > 10<<20 || !hasIncident(q, "out is held back for out") {
 		t.Errorf("it has %d bytes, and the incidents %+v", q.Bytes, q.Incidents)
 	}
@@ -174,7 +175,7 @@ func TestACycleOfFullQueuesIsNamedAndEndsWithMoreRoom(t *testing.T) {
 	t.Parallel()
 	c := openAt(t, redistest.StartEmbedded(t).URL())
 	const queues = "[{name: a, max_size: %d, max_message_size: 100, on_full_target: wait}, {name: b, max_size: 200, max_message_size: 100, on_full_target: wait}]"
-	openSmallRedis(t, c.Broker().URL(), fmt.Sprintf(queues, 200))
+	openSmallRedis(t, inclient.Store(c).URL(), fmt.Sprintf(queues, 200))
 	s := parley.NewServer(c, parley.ServerOptions{Logger: quiet, Config: "queues: " + fmt.Sprintf(queues, 200)})
 	for from, to := range map[string]string{"a": "b", "b": "a"} {
 		s.HandleFunc(from, func(_ context.Context, m *parley.Message) error {
@@ -185,16 +186,16 @@ func TestACycleOfFullQueuesIsNamedAndEndsWithMoreRoom(t *testing.T) {
 			}
 			return nil
 		})
-		must(c.Broker().Send(ctx, from, broker.Outgoing{Body: make([]byte, 100)}, broker.Outgoing{Body: make([]byte, 100)}))
+		must(inclient.Store(c).Send(ctx, from, broker.Outgoing{Body: make([]byte, 100)}, broker.Outgoing{Body: make([]byte, 100)}))
 	}
 	startServer(t, s)
 	redistest.Eventually(t, "the cycle to be named", func() bool {
 		b := must(admin.New(c).Queue(ctx, "b"))
 		return hasIncident(b, "Queues wait for each other: a → b → a") && b.HeldBack != nil && strings.Contains(b.HeldBack.Detail, "a → b → a; raise the max_size")
 	})
-	openSmallRedis(t, c.Broker().URL(), fmt.Sprintf(queues, 100_000))
+	openSmallRedis(t, inclient.Store(c).URL(), fmt.Sprintf(queues, 100_000))
 	redistest.Eventually(t, "both to drain", func() bool {
-		return must(c.Broker().Queue(ctx, "a")).Counts.Total+must(c.Broker().Queue(ctx, "b")).Counts.Total == 0
+		return must(inclient.Store(c).Queue(ctx, "a")).Counts.Total+must(inclient.Store(c).Queue(ctx, "b")).Counts.Total == 0
 	})
 }
 
@@ -221,7 +222,7 @@ func TestAWorkflowsStepsAreHeldBack(t *testing.T) {
 			t.Cleanup(func() { <-done })
 			go func() {
 				defer close(done)
-				runSendingWorker(t, c.WorkflowTasks(), steps)
+				runSendingWorker(t, inclient.Of(c).WorkflowTasks(), steps)
 			}()
 		},
 	} {

@@ -16,6 +16,7 @@ import (
 	"parley/admin"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -160,7 +161,7 @@ func floodRoute(t *testing.T, seed uint64, url string, nodes ...*redistest.Serve
 		for unit := range messages {
 			messages[unit] = broker.Outgoing{SessionID: source, Body: fmt.Append(nil, unit)}
 		}
-		must(c.Broker().Send(ctx, source, messages...))
+		must(inclient.Store(c).Send(ctx, source, messages...))
 		progress[source] = &sourceProgress{}
 	}
 	kill, usedMemory := startRouteHost(t, seed, url), memoryOfFullest(t, nodes)
@@ -223,7 +224,7 @@ func (r *drawnRoute) fullQueue() string {
 }
 
 func applyConfig(c *parley.Client, text string) {
-	must(c.Broker().Apply(ctx, must(must(config.Parse("test", []byte(text))).Definitions(func(string) bool { return false })), false))
+	must(inclient.Store(c).Apply(ctx, must(must(config.Parse("test", []byte(text))).Definitions(func(string) bool { return false })), false))
 }
 
 func memoryOfFullest(t *testing.T, nodes []*redistest.Server) func() int {
@@ -252,7 +253,7 @@ func TestACycleThroughATopicAndAForwardIsNamed(t *testing.T) {
 		return m.Send("old", parley.Outgoing{Body: m.Body})
 	})
 	startServer(t, s)
-	must(c.Broker().Send(ctx, "old", broker.Outgoing{Body: make([]byte, 100)}))
+	must(inclient.Store(c).Send(ctx, "old", broker.Outgoing{Body: make([]byte, 100)}))
 	redistest.Eventually(t, "the cycle to be named", func() bool {
 		held := must(admin.New(c).Queue(ctx, echo)).HeldBack
 		return held != nil && strings.Contains(held.Detail, "news → "+echo+" → old → news")

@@ -12,6 +12,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/pgtest"
@@ -81,15 +82,15 @@ func BenchmarkBatches(b *testing.B) {
 		}
 		drain := func(thousands int64) {
 			for range thousands {
-				must(c.Broker().Send(b.Context(), "in", all...))
+				must(inclient.Store(c).Send(b.Context(), "in", all...))
 			}
-			for n := (broker.Counts{Total: 1}); n.Total > n.DeadLetter; n = must(c.Broker().Queue(b.Context(), "in")).Counts {
+			for n := (broker.Counts{Total: 1}); n.Total > n.DeadLetter; n = must(inclient.Store(c).Queue(b.Context(), "in")).Counts {
 				<-time.After(20 * time.Millisecond)
 			}
-			if dead := must(c.Broker().Queue(b.Context(), "in")).Counts.DeadLetter; dead != bad*thousands {
+			if dead := must(inclient.Store(c).Queue(b.Context(), "in")).Counts.DeadLetter; dead != bad*thousands {
 				b.Fatalf("%d dead letters, want %d", dead, bad*thousands)
 			}
-			must(c.Broker().Purge(b.Context(), "in/$DeadLetterQueue"))
+			must(inclient.Store(c).Purge(b.Context(), "in/$DeadLetterQueue"))
 		}
 		drain(1) // opens the connections
 		before := cpu()

@@ -17,6 +17,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/plugin/rollout"
 	"parley/internal/runner/postgres"
@@ -69,12 +70,12 @@ func sendBodies(t *testing.T, c *parley.Client, bodies ...string) {
 	for _, body := range bodies {
 		all = append(all, broker.Outgoing{MessageID: body, Body: []byte(body)})
 	}
-	must(c.Broker().Send(t.Context(), "in", all...))
+	must(inclient.Store(c).Send(t.Context(), "in", all...))
 }
 
 func awaitCounts(t *testing.T, c *parley.Client, what string, holds func(broker.Counts) bool) {
 	t.Helper()
-	redistest.Eventually(t, what, func() bool { return holds(must(c.Broker().Queue(t.Context(), "in")).Counts) })
+	redistest.Eventually(t, what, func() bool { return holds(must(inclient.Store(c).Queue(t.Context(), "in")).Counts) })
 }
 
 func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
@@ -100,7 +101,7 @@ func TestOneBadMessageOfABatchFailsAlone(t *testing.T) {
 			check(err)
 			sendBodies(t, client, "a", "bad", "c")
 			awaitCounts(t, client, "only a dead letter", func(n broker.Counts) bool { return n.DeadLetter == 1 && n.Total == 1 })
-			dead := must(client.Broker().Peek(t.Context(), "in/$DeadLetterQueue", 0, 9))[0]
+			dead := must(inclient.Store(client).Peek(t.Context(), "in/$DeadLetterQueue", 0, 9))[0]
 			ran, want := strings.Fields(log.String()), strings.Fields(c.batches)
 			slices.Sort(ran[1:])
 			if !slices.Equal(ran, want) || dead.MessageID != "bad" || dead.Dead.Reason != c.reason {
@@ -157,7 +158,7 @@ func TestTheStableVersionGetsOnlyTheMessagesThatACanaryFails(t *testing.T) {
 				x.send(id, "", nil)
 			}
 			redistest.Eventually(t, "the queue to drain", func() bool {
-				return must(s.Client().Broker().Queue(t.Context(), "in")).Counts.Total == 0
+				return must(inclient.Store(s.Client()).Queue(t.Context(), "in")).Counts.Total == 0
 			})
 			x.stop()
 			close(ran)
@@ -202,7 +203,7 @@ func TestAShutdownReleasesTheMessagesThatWaitForABatch(t *testing.T) {
 	sendBodies(t, c, "a", "b")
 	awaitCounts(t, c, "the reader to hold them", func(n broker.Counts) bool { return n.Ready == 0 })
 	check(s.Shutdown(t.Context()))
-	if left := must(c.Broker().Peek(t.Context(), "in", 0, 9)); len(left) != 2 || left[0].DeliveryCount != 0 || log.String() != "" {
+	if left := must(inclient.Store(c).Peek(t.Context(), "in", 0, 9)); len(left) != 2 || left[0].DeliveryCount != 0 || log.String() != "" {
 		t.Errorf("left: %+v; ran: %q", left, log.String())
 	}
 }
@@ -280,7 +281,7 @@ func TestABatchIsOneSpanThatEachMessagesTraceLeadsTo(t *testing.T) {
 	if waits != size || failed != 1 {
 		t.Errorf("the metrics count %d waits and %d failures", waits, failed)
 	}
-	sent := must(s.Client().Broker().Peek(t.Context(), "out", 0, 1))[0]
+	sent := must(inclient.Store(s.Client()).Peek(t.Context(), "out", 0, 1))[0]
 	x.stop()
 	spans := x.named("process in")
 	if len(spans) != 1 || len(spans[0].Links) != size || !strings.Contains(sent.Properties[broker.PropertyTraceparent], spans[0].SpanContext.TraceID().String()) {

@@ -10,6 +10,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/plugins/examples"
 )
@@ -40,14 +41,14 @@ func BenchmarkBodyRules(b *testing.B) {
 		const times = 10
 		began := time.Now()
 		for batch := range slices.Chunk(slices.Repeat(hooks, times), 16) {
-			must(c.Broker().Send(ctx, to, batch...))
+			must(inclient.Store(c).Send(ctx, to, batch...))
 		}
-		for n := (broker.Counts{Total: 1}); n.Total > n.DeadLetter; n = must(c.Broker().Queue(ctx, to)).Counts {
+		for n := (broker.Counts{Total: 1}); n.Total > n.DeadLetter; n = must(inclient.Store(c).Queue(ctx, to)).Counts {
 			<-time.After(time.Millisecond)
 		}
 		took := time.Since(began)
 		for _, output := range outputs {
-			if must(c.Broker().Purge(ctx, output)) == 0 {
+			if must(inclient.Store(c).Purge(ctx, output)) == 0 {
 				b.Fatalf("%s got nothing", output)
 			}
 		}

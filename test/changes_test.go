@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/convert"
 	"parley/internal/server/authorized"
 	"parley/internal/testkit/redistest"
@@ -99,22 +100,22 @@ func TestAContractGainsATypeForItsOpenDialogs(t *testing.T) {
 		renamed := definitions(strings.Replace(before, "name: in,", "name: orders,", 1))
 		d.says("the plan of a rename", must(d.admin.PreviewApply(d.ctx, renamed)), "--prune removes it; affects 2 open dialogs and 2 unfinished jobs")
 		for _, messages := range []string{"{reserve: initiator, late: target}", "{reserve: initiator, answer: any}"} {
-			_, err := c.Broker().Apply(d.ctx, definitions(withTypes(messages)), false)
+			_, err := inclient.Store(c).Apply(d.ctx, definitions(withTypes(messages)), false)
 			d.equal(messages+" is rejected", errors.Is(err, broker.ErrImmutable), true)
 			d.says("its error", err, "keep answer: target")
 		}
 
 		var handle string
 		check(d.admin.EachEndpoint(d.ctx, "stock", "CO", func(e api.Endpoint) bool { handle = e.ConversationHandle; return false }))
-		_, err := c.Broker().SendOn(d.ctx, handle, broker.Outgoing{Type: "late"})
+		_, err := inclient.Store(c).SendOn(d.ctx, handle, broker.Outgoing{Type: "late"})
 		d.equal("the type is unknown at first", errors.Is(err, broker.ErrTypeNotInContract), true)
 		d.apply(withTypes("{reserve: initiator, answer: target, late: target}"))
-		must(c.Broker().SendOn(d.ctx, handle, broker.Outgoing{Type: "late"}))
+		must(inclient.Store(c).SendOn(d.ctx, handle, broker.Outgoing{Type: "late"}))
 
-		_, err = c.Broker().Apply(d.ctx, definitions(before), false)
+		_, err = inclient.Store(c).Apply(d.ctx, definitions(before), false)
 		d.equal("an apply of the earlier file is rejected", errors.Is(err, broker.ErrImmutable), true)
 		d.serve() // a host still starts with it
-		must(c.Broker().SendOn(d.ctx, handle, broker.Outgoing{Type: "late"}))
+		must(inclient.Store(c).SendOn(d.ctx, handle, broker.Outgoing{Type: "late"}))
 		for _, ref := range waiting {
 			d.pay(ref)
 			d.equal("the job", must(c.Job(d.ctx, ref)).Status, broker.JobCompleted)
@@ -128,7 +129,7 @@ func TestAClientWithoutNotificationsLearnsOfANewType(t *testing.T) {
 services: [{name: Web, queue: web}, {name: Stock, queue: stock, contracts: [C]}]
 contracts: [{name: C, messages: {a: initiator%s}}]`
 	d.apply(fmt.Sprintf(entities, ""))
-	other := openAt(t, d.server.URL()).Broker()
+	other := inclient.Store(openAt(t, d.server.URL()))
 	handle := must(other.Begin(d.ctx, broker.Dialog{From: "Web", To: "Stock", Contract: "C"})).Handle
 	must(other.SendOn(d.ctx, handle, broker.Outgoing{Type: "a"}))
 	d.apply(fmt.Sprintf(entities, ", b: any"))
@@ -194,12 +195,12 @@ func TestDeadLettersMoveToAnotherQueue(t *testing.T) {
 			_, err := d.admin.Resubmit(admin.WithPrincipal(d.ctx, p), api.ResubmitRequest{Path: "in", To: "plain", SequenceNumbers: []int64{seq}})
 			d.equal(fmt.Sprint(p, " is denied"), errors.Is(err, broker.ErrForbidden), true)
 		}
-		sent := endsWhen{d.ctx, func() bool { return must(c.Broker().Queue(d.ctx, "plain")).Counts.Ready > 0 }}
+		sent := endsWhen{d.ctx, func() bool { return must(inclient.Store(c).Queue(d.ctx, "plain")).Counts.Ready > 0 }}
 		_, err := d.admin.Resubmit(sent, api.ResubmitRequest{Path: "in", To: "plain", SequenceNumbers: []int64{seq}})
 		d.equal("a move that is interrupted after its send", errors.Is(err, context.Canceled), true)
 		check(move("in", "plain", seq))
-		d.equal("the counts", fmt.Sprint(must(c.Broker().Queue(d.ctx, "in")).Counts.DeadLetter, must(c.Broker().Queue(d.ctx, "plain")).Counts.Ready), "0 1")
-		d.equal("the audit", must(c.Broker().Audit(d.ctx)).Differences, "[]")
+		d.equal("the counts", fmt.Sprint(must(inclient.Store(c).Queue(d.ctx, "in")).Counts.DeadLetter, must(inclient.Store(c).Queue(d.ctx, "plain")).Counts.Ready), "0 1")
+		d.equal("the audit", must(inclient.Store(c).Audit(d.ctx)).Differences, "[]")
 	})
 }
 
@@ -211,12 +212,12 @@ func TestWhatBelongsToAWorkflowDoesNotMove(t *testing.T) {
 	waiting := d.order("waiting", "ada")
 	must(d.client.SendWith(d.ctx, "in", api.SendOptions{AsSignal: "paid"}, parley.Outgoing{MessageID: "ended", Body: []byte("1"), TTL: time.Millisecond}))
 	transfers := broker.FormatTransferDeadLetterPath("in")
-	redistest.Eventually(t, "the late signal", func() bool { return len(must(d.client.Broker().List(d.ctx, transfers, 0, 1))) == 1 })
+	redistest.Eventually(t, "the late signal", func() bool { return len(must(inclient.Store(d.client).List(d.ctx, transfers, 0, 1))) == 1 })
 	stop()
 	must(d.admin.SignalJob(d.ctx, waiting, api.Signal{Name: "paid"}))
 	must(d.admin.DeadLetterMessage(d.ctx, api.DeadLetterMessageRequest{Path: "in", SequenceNumber: must(d.client.Job(d.ctx, waiting)).Stored.SequenceNumber}))
 	for path, why := range map[string]string{transfers: "it is a signal", convert.DeadLetterPath("in"): "its workflow has begun"} {
-		seq := must(d.client.Broker().List(d.ctx, path, 0, 1))[0].SequenceNumber
+		seq := must(inclient.Store(d.client).List(d.ctx, path, 0, 1))[0].SequenceNumber
 		d.says(path, must(d.admin.Resubmit(d.ctx, api.ResubmitRequest{Path: path, To: "to", SequenceNumbers: []int64{seq}}))[0].Err, why)
 	}
 }
@@ -226,10 +227,10 @@ func TestADeadLetterStaysWhenRedisLosesItsMovedCopy(t *testing.T) {
 	server := redistest.Start(t, redistest.Persistent())
 	c := openAt(t, server.URL())
 	d := deskOn(t, c, "queues: [{name: in}, {name: to}]")
-	seq := must(c.Broker().Send(d.ctx, "in", parley.Outgoing{MessageID: "m"}))[0].SequenceNumber
+	seq := must(inclient.Store(c).Send(d.ctx, "in", parley.Outgoing{MessageID: "m"}))[0].SequenceNumber
 	must(d.admin.DeadLetterMessage(d.ctx, api.DeadLetterMessageRequest{Path: "in", SequenceNumber: seq}))
 	counts := func() string {
-		return fmt.Sprint(must(c.Broker().Queue(d.ctx, "in")).Counts.DeadLetter, must(c.Broker().Queue(d.ctx, "to")).Counts.Ready)
+		return fmt.Sprint(must(inclient.Store(c).Queue(d.ctx, "in")).Counts.DeadLetter, must(inclient.Store(c).Queue(d.ctx, "to")).Counts.Ready)
 	}
 	beforeTheMove := server.Written(t)
 	var watching sync.Mutex

@@ -14,6 +14,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -52,7 +53,7 @@ queues: [{name: a}, {name: b}, {name: c}, {name: d}]`
 	cluster.Nodes[other].Kill(t)
 	var err error
 	for _, queue := range []string{"a", "b", "c", "d"} {
-		if _, err = c.Broker().Send(t.Context(), queue, api.Outgoing{}); err != nil {
+		if _, err = inclient.Store(c).Send(t.Context(), queue, api.Outgoing{}); err != nil {
 			break
 		}
 	}

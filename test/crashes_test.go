@@ -13,6 +13,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -93,7 +94,7 @@ func TestOnlyAJobThatKillsItsProcessIsDeadLettered(t *testing.T) {
 						t.Errorf("job %d is %s", i, job.Status)
 					}
 				}
-				for _, m := range must(c.Broker().Peek(ctx, "in/$DeadLetterQueue", 0, 200)) {
+				for _, m := range must(inclient.Store(c).Peek(ctx, "in/$DeadLetterQueue", 0, 200)) {
 					if m.DeliveryCount != broker.DefaultMaxDelivery || !strings.Contains(m.Dead.Description, "again after it was set apart") {
 						t.Errorf("dead letter %s after %d deliveries: %s", m.MessageID, m.DeliveryCount, m.Dead.Description)
 					}

@@ -13,6 +13,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/cputime"
@@ -54,13 +55,13 @@ func BenchmarkDatabasePlugins(b *testing.B) {
 				for i := range jobs {
 					jobs[i].MessageID = strconv.Itoa(i)
 				}
-				must(c.Broker().Send(b.Context(), queue, jobs...))
+				must(inclient.Store(c).Send(b.Context(), queue, jobs...))
 			}
 			for _, queue := range queues {
 				var page model.JobPage
 				for len(page.Jobs) < jobsEach {
 					<-time.After(10 * time.Millisecond)
-					page = must(c.Broker().ListJobs(b.Context(), queue, broker.JobCompleted, "", jobsEach))
+					page = must(inclient.Store(c).ListJobs(b.Context(), queue, broker.JobCompleted, "", jobsEach))
 				}
 				if slices.ContainsFunc(page.Jobs, func(j broker.Job) bool { return j.Attempt != 1 }) {
 					b.Errorf("a job of %s took more than one attempt", queue)

@@ -15,6 +15,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
@@ -91,10 +92,10 @@ func (d stockDesk) order(id, customer string) api.JobRef {
 
 // pay returns when both sides of the job's dialog have ended.
 func (d stockDesk) pay(ref api.JobRef) {
-	open := must(d.client.Broker().Queue(d.ctx, "stock")).Open
+	open := must(inclient.Store(d.client).Queue(d.ctx, "stock")).Open
 	must(d.admin.SignalJob(d.ctx, ref, api.Signal{Name: "paid"}))
 	redistest.Eventually(d, ref.ID+" ends", func() bool {
-		return must(d.client.Job(d.ctx, ref)).Status.Done() && must(d.client.Broker().Queue(d.ctx, "stock")).Open < open
+		return must(d.client.Job(d.ctx, ref)).Status.Done() && must(inclient.Store(d.client).Queue(d.ctx, "stock")).Open < open
 	})
 }
 
@@ -161,7 +162,7 @@ func TestACustomerIsErasedFromRedis(t *testing.T) {
 		d.equal("the other customer", fmt.Sprint(d.find("", api.JobFilter{}), d.archived("in"), d.archived("stock")), "[o-1] 1 1")
 		stop()
 		d.lacks("Redis", dump(), "lovelace")
-		d.equal("the audit", must(c.Broker().Audit(d.ctx)).Differences, "[]")
+		d.equal("the audit", must(inclient.Store(c).Audit(d.ctx)).Differences, "[]")
 	})
 }
 
@@ -201,7 +202,7 @@ func TestACustomerIsErasedFromTheDatabase(t *testing.T) {
 func TestAConversationIsErasedByItself(t *testing.T) {
 	t.Parallel()
 	onEachServer(t, func(t *testing.T, c *parley.Client, dump func() string) {
-		d := archiveDesk{broker: c.Broker(), historyDesk: deskOn(t, c, `queues: [{name: desk, retention: on, archive: on}, {name: far, retention: on, archive: on}]
+		d := archiveDesk{broker: inclient.Store(c), historyDesk: deskOn(t, c, `queues: [{name: desk, retention: on, archive: on}, {name: far, retention: on, archive: on}]
 services: [{name: desk, queue: desk}, {name: far, queue: far, contracts: [DEFAULT]}]`)}
 		d.serve() // for transmission on a Cluster
 		kept := d.end(d.converse("babbage"))

@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -216,7 +217,7 @@ func TestDeletingAPluginFreesOnlyItsOwnModules(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t)
 	c, ctx := openAt(t, server.URL()), t.Context()
-	a, b := admin.New(c), c.Broker()
+	a, b := admin.New(c), inclient.Store(c)
 	store := func(code string) model.DeployedVersion {
 		return model.DeployedVersion{Digest: must(b.StoreModule(ctx, []byte(code)))}
 	}
@@ -317,7 +318,7 @@ func TestAFullRedisTakesOnlyAnAwaitedSignal(t *testing.T) {
 		"start and signal": func(ref api.JobRef) {
 			must(c.StartAndSignalJob(ctx, flows, api.Outgoing{MessageID: ref.ID}, api.Signal{Name: "go"}))
 		},
-		"another node's handler": func(ref api.JobRef) { must(c.Broker().Send(ctx, relay, broker.Outgoing{MessageID: ref.ID})) },
+		"another node's handler": func(ref api.JobRef) { must(inclient.Store(c).Send(ctx, relay, broker.Outgoing{MessageID: ref.ID})) },
 	}
 	for id := range ways {
 		awaitStatus(t, c, must(c.StartJob(ctx, flows, api.Outgoing{MessageID: id})).JobRef, broker.JobWaiting)
@@ -339,12 +340,12 @@ func TestTheAdviceForARedisFullOfLiveWorkHelps(t *testing.T) {
 	t.Parallel()
 	c, ctx := openAt(t, redistest.Start(t, redistest.MaxMemory("12mb")).URL()), t.Context()
 	a := admin.New(c)
-	must(c.Broker().Apply(ctx, must(must(config.Parse("test", []byte("queues: [{name: idle}, {name: in, jobs: {}}]"))).Definitions(func(string) bool { return false })), false))
+	must(inclient.Store(c).Apply(ctx, must(must(config.Parse("test", []byte("queues: [{name: idle}, {name: in, jobs: {}}]"))).Definitions(func(string) bool { return false })), false))
 	healths, large := map[string]bool{}, broker.Outgoing{Body: make([]byte, 30_000)}
 	var err error
 	for err == nil {
 		healths[must(a.Queue(ctx, "idle")).Health] = true
-		_, err = c.Broker().Send(ctx, "in", large)
+		_, err = inclient.Store(c).Send(ctx, "in", large)
 	}
 	if !errors.Is(err, broker.ErrQuota) || !strings.Contains(err.Error(), "parley queue memory") || !healths[api.HealthLowMemory] {
 		t.Fatalf("the send got %v, after the healths %v", err, healths)
@@ -354,9 +355,9 @@ func TestTheAdviceForARedisFullOfLiveWorkHelps(t *testing.T) {
 		t.Errorf("the memory is %+v", usage)
 	}
 	must(a.Purge(ctx, must(a.PlanPurge(ctx, api.PurgeRequest{Path: "in"}))))
-	afterPurge := openAt(t, c.Broker().URL()) // as the next command would
+	afterPurge := openAt(t, inclient.Store(c).URL()) // as the next command would
 	for range 100 {
-		must(afterPurge.Broker().Send(ctx, "idle", large))
+		must(inclient.Store(afterPurge).Send(ctx, "idle", large))
 	}
 }
 
@@ -373,13 +374,13 @@ func TestMemoryUsageTellsTheKindsOfDataApart(t *testing.T) {
 	for i := range each {
 		awaitStatus(t, c, must(c.StartJob(ctx, "flows", api.Outgoing{Body: body})).JobRef, broker.JobWaiting)
 		must(c.WaitJob(ctx, must(c.StartJob(ctx, "done", api.Outgoing{Body: body})).JobRef))
-		must(c.Broker().Send(ctx, "dead", broker.Outgoing{Body: body}))
-		must(c.Broker().Send(ctx, "later", broker.Outgoing{Body: body, Delay: time.Duration(i%2) * time.Hour}))
+		must(inclient.Store(c).Send(ctx, "dead", broker.Outgoing{Body: body}))
+		must(inclient.Store(c).Send(ctx, "later", broker.Outgoing{Body: body, Delay: time.Duration(i%2) * time.Hour}))
 	}
-	redistest.Eventually(t, "all are dead", func() bool { return must(c.Broker().Queue(ctx, "dead")).Counts.DeadLetter == each })
-	digest := must(c.Broker().StoreModule(ctx, make([]byte, each*size)))
+	redistest.Eventually(t, "all are dead", func() bool { return must(inclient.Store(c).Queue(ctx, "dead")).Counts.DeadLetter == each })
+	digest := must(inclient.Store(c).StoreModule(ctx, make([]byte, each*size)))
 	version := []model.DeployedVersion{{Digest: digest, Bytes: each * size}}
-	must(c.Broker().ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p", Digest: digest, History: version}))
+	must(inclient.Store(c).ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p", Digest: digest, History: version}))
 	usage := must(admin.New(c).MemoryUsage(ctx))
 	for _, q := range usage.Queues {
 		part := map[string]int64{"flows": q.WorkflowBytes, "done": q.HistoryBytes, "dead": q.DeadLetterBytes, "later": q.BacklogBytes, "": q.ModuleBytes}[q.Queue]
@@ -426,7 +427,7 @@ func BenchmarkResultsThroughASmallRedis(b *testing.B) {
 			cpu := must(strconv.ParseFloat(info["CPU"]["used_cpu_user"], 64)) + must(strconv.ParseFloat(info["CPU"]["used_cpu_sys"], 64))
 			b.ReportMetric(cpu*1e6/float64(jobs*int64(b.N)), "redis-µs/job")
 			b.ReportMetric(100*must(strconv.ParseFloat(info["Memory"]["used_memory"], 64))/float64(megabytes<<20), "%-full")
-			b.ReportMetric(float64(must(c.Broker().Queue(ctx, "q1")).FinishedJobs.Count), "jobs-kept")
+			b.ReportMetric(float64(must(inclient.Store(c).Queue(ctx, "q1")).FinishedJobs.Count), "jobs-kept")
 		})
 	}
 }

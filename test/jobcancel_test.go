@@ -11,6 +11,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 )
 
 // stubbornHandler ignores cancellations, and runs until it is let go.
@@ -29,7 +30,7 @@ func (h stubbornHandler) run() {
 func (h stubbornHandler) cancelWhileItRuns(t *testing.T, c *parley.Client) {
 	ref := must(c.StartJob(t.Context(), "in", api.Outgoing{MessageID: "a"})).JobRef
 	<-h.started
-	must(c.Broker().CancelJob(t.Context(), "in", "a", ""))
+	must(inclient.Store(c).CancelJob(t.Context(), "in", "a", ""))
 	ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
 	defer stop()
 	if job, err := c.WaitJob(ctx, ref); err == nil {
@@ -108,7 +109,7 @@ func TestACancelledNativeJobEndsAtItsTimeout(t *testing.T) {
 	await := runJobs(t, c, "", func(context.Context, *parley.Message) error { h.run(); return nil }, parley.Timeout(2*time.Second))
 	must(c.StartJob(t.Context(), "in", api.Outgoing{MessageID: "a"}))
 	<-h.started
-	must(c.Broker().CancelJob(t.Context(), "in", "a", ""))
+	must(inclient.Store(c).CancelJob(t.Context(), "in", "a", ""))
 	if job := await("a", func(broker.Job) bool { return false }); job.Status != broker.JobCancelled || len(job.Attempts) > 0 {
 		t.Errorf("got %+v", job)
 	}
@@ -127,7 +128,7 @@ func TestAShutdownDoesNotWaitOutACancelledJob(t *testing.T) {
 	check(s.Start(t.Context()))
 	ref := must(c.StartJob(t.Context(), "in", api.Outgoing{MessageID: "a"})).JobRef
 	<-h.started
-	must(c.Broker().CancelJob(t.Context(), "in", "a", ""))
+	must(inclient.Store(c).CancelJob(t.Context(), "in", "a", ""))
 	<-interrupted
 	_ = s.Shutdown(t.Context()) // it may report the drain's timeout
 	if job := must(c.Job(t.Context(), ref)); job.Status != broker.JobCancelled {

@@ -13,6 +13,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -39,7 +40,7 @@ func BenchmarkJobHistoryReads(b *testing.B) {
 			template := d.start(orderNumbered(0))
 			d.complete()
 			d.copyPage(func() {})
-			check(d.client.Broker().JobHistory().Forget(d.ctx, "in", []string{template.UID})) // only in Redis, since all rows will have its uid
+			check(inclient.Store(d.client).JobHistory().Forget(d.ctx, "in", []string{template.UID})) // only in Redis, since all rows will have its uid
 			owner := pgtest.Connect(b, d.pg.OwnerURL)
 			index := pgtest.Exec(b, d.pg.OwnerURL, "SELECT pg_get_indexdef('parley.job_history_by_text'::regclass)")
 			for _, statement := range []string{"DROP INDEX parley.job_history_by_text", fmt.Sprintf(multiplyRow, jobs, jobs/10), index, "ANALYZE parley.job_history"} {
@@ -113,7 +114,7 @@ func measureCopy(b *testing.B, server *pgtest.Server, hasTextIndex bool) {
 			for i := range messages {
 				messages[i] = realOrder(first + i)
 			}
-			must(d.client.Broker().Send(d.ctx, "in", messages...))
+			must(inclient.Store(d.client).Send(d.ctx, "in", messages...))
 		}
 		must(d.client.WaitJob(d.ctx, api.JobRef{Queue: "in", ID: orderNumbered(jobs - 1).MessageID})) // polling would add to Redis's CPU
 		redistest.Eventually(b, "the jobs", func() bool {

@@ -14,6 +14,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/server/httpapi"
 	"parley/internal/testkit/pgtest"
@@ -85,7 +87,7 @@ func TestJobHistoryFaults(t *testing.T) {
 		redis := d.server.Client(d)
 		for _, unwanted := range []string{"cmdstat_lrem", "cmdstat_eval"} {
 			check(redis.ConfigResetStat(d.ctx).Err())
-			check(d.client.Broker().JobHistory().Forget(d.ctx, "in", []string{first.UID}))
+			check(inclient.Store(d.client).JobHistory().Forget(d.ctx, "in", []string{first.UID}))
 			d.equal(unwanted, strings.Contains(redis.Info(d.ctx, "commandstats").Val(), unwanted), false)
 		}
 		d.equal("in Redis", d.isInRedis(first), false)
@@ -117,7 +119,7 @@ func TestJobHistoryFaults(t *testing.T) {
 			d.finish("old", "new")
 			redistest.Eventually(d, "the copy", func() bool { return d.rows() == "old completed, new completed" })
 			end(d)
-			redistest.Eventually(d, "the host to see it", func() bool { return len(d.client.Broker().JobHistory().QueuesWithHistory("shop")) == 0 })
+			redistest.Eventually(d, "the host to see it", func() bool { return len(inclient.Store(d.client).JobHistory().QueuesWithHistory("shop")) == 0 })
 			pgtest.Exec(d, d.pg.OwnerURL, "UPDATE parley.job_history SET created_at = now() - interval '2h', finished_at = now() - interval '2h' WHERE id = 'old'")
 			redistest.Eventually(d, "the end of keep", func() bool { return d.rows() == "new completed" })
 		})
@@ -140,7 +142,7 @@ func TestJobHistoryFaults(t *testing.T) {
 			return must(postgres.MigrateWithHistory(d.ctx, pg.URL, namespace, pg.Name, false))
 		}
 		doctor := func() []api.Finding {
-			return admin.DiagnoseDatabase(d.ctx, postgres.Options{Name: "shop", URL: pg.URL, Namespace: namespace})
+			return inadmin.DiagnoseDatabase(d.ctx, postgres.Options{Name: "shop", URL: pg.URL, Namespace: namespace})
 		}
 		const remedy = "CREATE EXTENSION pg_trgm"
 		d.says("the migration", migrate(), remedy)

@@ -10,6 +10,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -38,12 +40,10 @@ func TestJobHistoryRows(t *testing.T) {
 		d.says("the list", d.missed(), "lacks 1 job")
 
 		western := postgres.Options{Name: "shop", URL: d.pg.URL, Namespace: d.client.Namespace()}
-		db := must(postgres.Open(d.client.Broker(), western))
-		defer db.Close()
-		operator := admin.New(d.client).WithHistory(db)
+		operator := must(admin.New(d.client).WithHistory("shop", d.pg.URL))
 		d.says("a search", must(operator.SearchJobs(d.ctx, api.JobSearchRequest{Words: "Łódź"})).Incomplete, "rejects that value")
 		d.equal("forgotten", len(must(operator.ForgetJob(d.ctx, api.JobRef{Queue: "in", ID: "Łódź"})).UIDs), 1)
-		d.says("doctor", admin.DiagnoseDatabase(d.ctx, western), "WIN1252")
+		d.says("doctor", inadmin.DiagnoseDatabase(d.ctx, western), "WIN1252")
 	})
 
 	withReceipts := func(t *testing.T) historyDesk {
@@ -66,7 +66,7 @@ func TestJobHistoryRows(t *testing.T) {
 		d.says("what is left", must(d.admin.ForgetJob(d.ctx, ref)).Left, "receipts")
 		d.server.Lose(t, written)
 		redistest.Eventually(t, "only the other job to be restored", func() bool {
-			page, _ := d.client.Broker().ListJobs(d.ctx, "in", "", "", 10)
+			page, _ := inclient.Store(d.client).ListJobs(d.ctx, "in", "", "", 10)
 			_, errBehindFence := d.client.Job(d.ctx, api.JobRef{Queue: "in", ID: "witness"})
 			return errBehindFence == nil && len(page.Jobs) == 1 && page.Jobs[0].ID == "witness" && !d.isInRedis(api.JobRef{Queue: "in", ID: "secret"})
 		})
@@ -91,16 +91,13 @@ func TestJobHistoryRows(t *testing.T) {
 		d := newHistoryDesk(t, server, withHistory)
 		ref := d.finish("a")
 		d.copyPage(func() {})
-		must(d.client.Broker().SendWith(d.ctx, "in", broker.SendOptions{AsSignal: "late"}, broker.Outgoing{MessageID: "a", Body: []byte(`"personal"`)}))
+		must(inclient.Store(d.client).SendWith(d.ctx, "in", broker.SendOptions{AsSignal: "late"}, broker.Outgoing{MessageID: "a", Body: []byte(`"personal"`)}))
 		other := d.finish("b")
 		d.equal("left of another job", must(d.admin.ForgetJob(d.ctx, other)).Left, "[]")
-		down := must(postgres.Open(d.client.Broker(), postgres.Options{Name: "other", URL: server.URL("postgres", "missing"), Namespace: d.client.Namespace()}))
-		defer down.Close()
+		missing := server.URL("postgres", "missing")
 		d.configure("")
-		d.says("a database that is down", must(admin.New(d.client).WithHistory(down).ForgetJob(d.ctx, d.finish("c"))).Left, "database other")
-		ownDown := must(postgres.Open(d.client.Broker(), postgres.Options{Name: "shop", URL: server.URL("postgres", "missing"), Namespace: d.client.Namespace()}))
-		defer ownDown.Close()
-		_, err := admin.New(d.client).WithHistory(ownDown).ForgetJob(d.ctx, ref)
+		d.says("a database that is down", must(must(admin.New(d.client).WithHistory("other", missing)).ForgetJob(d.ctx, d.finish("c"))).Left, "database other")
+		_, err := must(admin.New(d.client).WithHistory("shop", missing)).ForgetJob(d.ctx, ref)
 		d.says("the database that has its copy is down", fmt.Sprint(err), "database shop")
 		left := fmt.Sprint(must(admin.New(d.client).ForgetJob(d.ctx, api.JobRef{Queue: ref.Queue, ID: ref.ID})).Left)
 		d.says("the history", left, "history in database shop may still have the job")

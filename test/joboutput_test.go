@@ -12,6 +12,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -29,7 +30,7 @@ func startWritingJob(t testing.TB, c *parley.Client, settings string, h parley.H
 	}
 	check(s.Start(t.Context()))
 	t.Cleanup(func() { check(s.Shutdown(context.Background())) })
-	must(c.Broker().Send(t.Context(), "in", broker.Outgoing{MessageID: "a"}))
+	must(inclient.Store(c).Send(t.Context(), "in", broker.Outgoing{MessageID: "a"}))
 }
 
 func wantOutput(t *testing.T, c *parley.Client, after, want string) {
@@ -57,7 +58,7 @@ type outputWorker struct {
 }
 
 func lockWritingJob(t *testing.T, c *parley.Client) outputWorker {
-	return outputWorker{c, must(c.Broker().Receive(t.Context(), "in", model.ReceiveOptions{Max: 1, Wait: time.Minute}))[0].Token}
+	return outputWorker{c, must(inclient.Store(c).Receive(t.Context(), "in", model.ReceiveOptions{Max: 1, Wait: time.Minute}))[0].Token}
 }
 
 func (w outputWorker) write(sequence int64, chunk string) error {
@@ -121,7 +122,7 @@ func TestOutputSurvivesRepeatsAndSplitCharacters(t *testing.T) {
 	w.settle(api.ActionComplete)
 	wantOutput(t, c, "", "<attempt 1>é📄e2<end 0completed>")
 	events := must(c.JobOutput(t.Context(), api.JobOutputRequest{JobRef: writingJob})).Events
-	must(c.Broker().Send(t.Context(), "in", broker.Outgoing{MessageID: "a"}))
+	must(inclient.Store(c).Send(t.Context(), "in", broker.Outgoing{MessageID: "a"}))
 	wantOutput(t, c, events[1].Position, "📄e2<end 0completed>")
 }
 
@@ -208,12 +209,12 @@ func TestOutputCountsTowardsMaxSizeAndGoesWithItsJob(t *testing.T) {
 	w, large := lockWritingJob(t, c), strings.Repeat(".", 200<<10)
 	check(w.write(1, large))
 	check(w.write(2, large))
-	if _, err := c.Broker().Send(ctx, "in", broker.Outgoing{Body: []byte(large)}); !errors.Is(err, broker.ErrQuota) {
+	if _, err := inclient.Store(c).Send(ctx, "in", broker.Outgoing{Body: []byte(large)}); !errors.Is(err, broker.ErrQuota) {
 		t.Errorf("a start beside the output: %v", err)
 	}
 	w.settle(api.ActionComplete)
 	wantOutput(t, c, "", "<attempt 1><truncated 1quota><end 0completed>")
-	must(c.Broker().Send(ctx, "in", broker.Outgoing{Body: []byte(large)}))
+	must(inclient.Store(c).Send(ctx, "in", broker.Outgoing{Body: []byte(large)}))
 	redistest.Eventually(t, "the job is evicted to make room", func() bool {
 		return len(rdb.Keys(ctx, "*:job:1*").Val())+len(rdb.Keys(ctx, "*:jobs:signals").Val()) == 0
 	})

@@ -12,6 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -30,11 +31,11 @@ func serveJobs(b *testing.B, config string, handlers map[string]parley.HandlerFu
 // BenchmarkCancelOfARunningJob times a job from its cancel until a waiter sees it cancelled. The target is 1 s.
 func BenchmarkCancelOfARunningJob(b *testing.B) {
 	started := make(chan struct{})
-	jobs := serveJobs(b, "queues: [{name: in, jobs: {}}]", map[string]parley.HandlerFunc{"in": func(ctx context.Context, _ *parley.Message) error {
+	jobs := inclient.Store(serveJobs(b, "queues: [{name: in, jobs: {}}]", map[string]parley.HandlerFunc{"in": func(ctx context.Context, _ *parley.Message) error {
 		started <- struct{}{}
 		<-ctx.Done()
 		return ctx.Err()
-	}}).Broker()
+	}}))
 	var worst time.Duration
 	for b.Loop() {
 		must(jobs.Send(b.Context(), "in", broker.Outgoing{MessageID: "a"}))
@@ -52,7 +53,7 @@ func BenchmarkCancelOfARunningJob(b *testing.B) {
 func BenchmarkReadingAmongManyFinishedJobs(b *testing.B) {
 	sizes := map[string]int{"few": 1000, "many": 1_000_000}
 	finish := func(context.Context, *parley.Message) error { return nil }
-	jobs := serveJobs(b, "queues: [{name: few, jobs: {}}, {name: many, jobs: {max_finished: 1000000}}]", map[string]parley.HandlerFunc{"few": finish, "many": finish}).Broker()
+	jobs := inclient.Store(serveJobs(b, "queues: [{name: few, jobs: {}}, {name: many, jobs: {max_finished: 1000000}}]", map[string]parley.HandlerFunc{"few": finish, "many": finish}))
 	for queue, n := range sizes {
 		batch := make([]broker.Outgoing, 500)
 		for sent := 0; sent < n; sent += len(batch) {

@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -30,8 +31,8 @@ func newJobDesk(t *testing.T, queues string) jobDesk {
 	server := redistest.Borrow(t)
 	c := openAt(t, server.URL())
 	d := jobDesk{t, context.Background(), c, admin.New(c), server}
-	must(c.Broker().Apply(d.ctx, must(must(config.Parse("test", []byte("queues: "+queues))).Definitions(func(string) bool { return false })), false))
-	t.Cleanup(func() { d.equal("the audit's findings", must(c.Broker().Audit(d.ctx)).Differences, "[]") })
+	must(inclient.Store(c).Apply(d.ctx, must(must(config.Parse("test", []byte("queues: "+queues))).Definitions(func(string) bool { return false })), false))
+	t.Cleanup(func() { d.equal("the audit's findings", must(inclient.Store(c).Audit(d.ctx)).Differences, "[]") })
 	return d
 }
 
@@ -149,7 +150,7 @@ func TestInputsGoWhenRedisIsFull(t *testing.T) {
 	check(redis.ConfigSet(d.ctx, "maxmemory", "1").Err())
 	defer redis.ConfigSet(d.ctx, "maxmemory", "0")
 	redistest.Eventually(t, "the input has gone", func() bool {
-		must(d.client.Broker().Queue(d.ctx, "in")) // it does what is due; a host would evict the whole job
+		must(inclient.Store(d.client).Queue(d.ctx, "in")) // it does what is due; a host would evict the whole job
 		return d.input(ref) == "not kept"
 	})
 }
@@ -239,7 +240,7 @@ func TestPrioritySurvivesEveryWayBackIntoTheQueue(t *testing.T) {
 			d.equal("the debounced input", d.input(ref), "DEFAULT <nil> new")
 			urgent := func(after string) api.Message {
 				redistest.Eventually(t, "it is queued", func() bool {
-					must(d.client.Broker().Queue(d.ctx, "in")) // which promotes what is due
+					must(inclient.Store(d.client).Queue(d.ctx, "in")) // which promotes what is due
 					return must(d.client.Job(d.ctx, api.JobRef{Queue: "in", ID: "urgent"})).Status == broker.JobQueued
 				})
 				m := d.receive()

@@ -9,6 +9,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/convert"
 )
@@ -21,7 +22,7 @@ func (d jobDesk) endByVersions() {
 	for _, id := range ids {
 		d.start(parley.Outgoing{MessageID: id})
 	}
-	reader := must(d.client.Broker().OpenReader(d.ctx, "in", model.ReaderOptions{Slots: len(ids), Limit: len(ids)}))
+	reader := must(inclient.Store(d.client).OpenReader(d.ctx, "in", model.ReaderOptions{Slots: len(ids), Limit: len(ids)}))
 	defer func() { check(reader.Close(d.ctx)) }()
 	var turn model.TurnRequest
 	for slot := range ids {
@@ -88,7 +89,7 @@ func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 func TestAJobIsFoundByTheVersionThatFailedAnAttempt(t *testing.T) {
 	d := newJobDesk(t, "[{name: in, jobs: {}, retry: {initial: 0s}}]")
 	d.start(parley.Outgoing{MessageID: "tried"})
-	reader := must(d.client.Broker().OpenReader(d.ctx, "in", model.ReaderOptions{Slots: 1, Limit: 1}))
+	reader := must(inclient.Store(d.client).OpenReader(d.ctx, "in", model.ReaderOptions{Slots: 1, Limit: 1}))
 	defer func() { check(reader.Close(d.ctx)) }()
 	canary := model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, Trial: true, Ran: &model.Ran{Digest: badVersion}}
 	for _, s := range []model.Settlement{canary, {Ran: &model.Ran{Digest: goodVersion}}} {

@@ -6,6 +6,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 	"parley/sdk/flow"
@@ -20,7 +21,7 @@ func TestARerunFromAStepGoesOnAfterRedisLosesItsStart(t *testing.T) {
 			return input, logStep(w, "ship")
 		}), parley.Database("shop"))
 	})
-	ctx, b := t.Context(), x.Broker()
+	ctx, b := t.Context(), inclient.Store(&x)
 	await := func(uid string, status broker.JobStatus) (job broker.Job) {
 		t.Helper()
 		redistest.Eventually(t, "the job to be "+string(status), func() bool {

@@ -8,6 +8,7 @@ import (
 
 	"parley/admin"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
@@ -48,12 +49,12 @@ func TestMemoryUsageCountsAModuleThatIsNotDeployed(t *testing.T) {
 		}
 	}
 	code := make([]byte, 1<<20+5)
-	digest := must(c.Broker().StoreModule(ctx, code))
+	digest := must(inclient.Store(c).StoreModule(ctx, code))
 	wantBytes("uploaded", 1<<20+5)
 	check(rdb.HDel(ctx, rdb.Keys(ctx, "*module*").Val()[0], "chunks", "2").Err())
 	wantBytes("its uploader was killed", 1<<20)
-	must(c.Broker().StoreModule(ctx, code))
-	must(c.Broker().ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p"}.Deploy(model.DeployedVersion{Digest: digest, Bytes: len(code)})))
-	must(c.Broker().StoreModule(ctx, code))
+	must(inclient.Store(c).StoreModule(ctx, code))
+	must(inclient.Store(c).ChangeDeployment(ctx, model.Deployment{Plugin: "p"}, model.Deployment{Plugin: "p"}.Deploy(model.DeployedVersion{Digest: digest, Bytes: len(code)})))
+	must(inclient.Store(c).StoreModule(ctx, code))
 	wantBytes("deployed, and uploaded again", 1<<20+5)
 }

@@ -6,13 +6,14 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
 func TestAnOperatorsCopyNamesThePluginThatSentTheMessage(t *testing.T) {
 	t.Parallel()
 	d := deskOn(t, openOwnRedis(t), `{queues: [{name: results}, {name: other}], plugin_templates: [{name: "t-*"}]}`)
-	b := d.client.Broker()
+	b := inclient.Store(d.client)
 	must(d.admin.SetPluginValues(d.ctx, api.PluginValuesRequest{Plugin: "t-ada", Config: map[string]*string{"a": new("b")}}))
 	must(d.client.Send(d.ctx, "t-ada", parley.Outgoing{}))
 	taken := must(b.Receive(d.ctx, "t-ada", model.ReceiveOptions{Max: 1}))[0]

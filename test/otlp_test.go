@@ -21,6 +21,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 	"parley/tracing"
@@ -102,7 +103,7 @@ func (x *tracedHosts) exportTo(variables map[string]string) *otlpReceiver {
 	r := new(otlpReceiver)
 	s := httptest.NewServer(r)
 	x.t.Cleanup(func() { x.stop(); s.Close() })
-	x.telemetry, x.variables = tracing.Options{OTLP: s.URL, Interval: 50 * time.Millisecond}, variables
+	x.telemetry, x.variables = tracing.PipelineOptions{OTLP: s.URL, Interval: 50 * time.Millisecond}, variables
 	return r
 }
 
@@ -117,7 +118,7 @@ const deadLettersAtOnce = "queues: [{name: in, max_delivery_count: 1}]"
 
 // work sends messages through the latest host, and waits until they are handled.
 func (x *tracedHosts) work(good, bad int) {
-	b := x.hosts[len(x.hosts)-1].Client().Broker()
+	b := inclient.Store(x.hosts[len(x.hosts)-1].Client())
 	for i := range good + bad {
 		must(b.Send(x.t.Context(), "in", api.Outgoing{Body: []byte(map[bool]string{true: "bad"}[i < bad])}))
 	}
@@ -166,7 +167,7 @@ func TestTheDeltasOfTwoHostsAndARestartAddUp(t *testing.T) {
 func TestOldDeadLettersAreCountedSinceTheirQueueWasCreated(t *testing.T) {
 	t.Parallel()
 	x := newTracedHosts(t)
-	b := x.start(deadLettersAtOnce, rejectsBad).Client().Broker()
+	b := inclient.Store(x.start(deadLettersAtOnce, rejectsBad).Client())
 	x.work(0, 3)
 	created := must(b.Queue(t.Context(), "in")).Created
 	r := x.exportTo(nil)
@@ -184,7 +185,7 @@ func TestTheSpansOfExpiredMessagesOutlastAHost(t *testing.T) {
 	onlySpans := map[string]string{"OTEL_METRICS_EXPORTER": "none", "OTEL_LOGS_EXPORTER": "none"}
 	r := x.exportTo(onlySpans)
 	r.isDown.Store(true)
-	b := x.start(queues).Client().Broker()
+	b := inclient.Store(x.start(queues).Client())
 	for i := range messages {
 		must(b.Send(t.Context(), "in", broker.Outgoing{MessageID: strconv.Itoa(i), TTL: time.Millisecond}))
 	}

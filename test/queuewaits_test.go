@@ -7,6 +7,7 @@ import (
 	"parley"
 	"parley/admin"
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 	"parley/tracing"
@@ -15,13 +16,13 @@ import (
 func TestTheConsolesWaitsCoverHandlersAndWorkersWithoutTelemetry(t *testing.T) {
 	t.Parallel()
 	x, ctx := newTracedHosts(t), t.Context()
-	x.telemetry = tracing.Options{}
+	x.telemetry = tracing.PipelineOptions{}
 	c := x.start("queues: [{name: in}, {name: manual}]", server.Handler{Name: "p", Queue: "in", Handler: parley.HandlerFunc(commit)}).Client()
 	x.work(3, 0)
-	must(c.Broker().Send(ctx, "manual", api.Outgoing{}, api.Outgoing{}))
+	must(inclient.Store(c).Send(ctx, "manual", api.Outgoing{}, api.Outgoing{}))
 	const leastWait = 20 * time.Millisecond
 	redistest.Eventually(t, "the messages to have waited", func() bool {
-		q := must(c.Broker().Queue(ctx, "manual"))
+		q := must(inclient.Store(c).Queue(ctx, "manual"))
 		return q.LongestWait() >= 2*leastWait
 	})
 	must(c.Receive(ctx, api.ReceiveRequest{Path: "manual"}))

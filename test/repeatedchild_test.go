@@ -10,6 +10,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -29,7 +30,7 @@ func TestAnEvictedChildDoesNotRunAgainAfterItsParentsNodeWentBack(t *testing.T) 
 
 func loseAnEvictedChildsOutcome(t *testing.T, hasDatabase bool) {
 	ctx, n := t.Context(), newSplitNamespace(t)
-	b, parents := n.Broker(), n.sender
+	b, parents := inclient.Store(n), n.sender
 	config := fmt.Sprintf("queues: [{name: %s, jobs: {}}, {name: jobs, jobs: {max_finished: 1}}]", parents)
 	var options []parley.HandlerOption
 	if hasDatabase {

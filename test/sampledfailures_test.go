@@ -15,6 +15,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -58,7 +59,7 @@ func TestADeadLettersTraceIDFindsItsExceptionAtAnyRatio(t *testing.T) {
 			}
 			var dead []broker.Message
 			redistest.Eventually(t, "a dead letter", func() bool {
-				dead = must(client.Broker().Peek(ctx, broker.FormatDeadLetterPath("in"), 0, 1))
+				dead = must(inclient.Store(client).Peek(ctx, broker.FormatDeadLetterPath("in"), 0, 1))
 				return len(dead) == 1
 			})
 			x.stop()

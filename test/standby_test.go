@@ -7,6 +7,7 @@ import (
 
 	"parley"
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -84,11 +85,11 @@ func TestOnlyJobsThatBothStoresHaveLostAreAGap(t *testing.T) {
 		return ref
 	}
 	gapOn := func(server *pgtest.Server) int64 {
-		db := must(postgres.Open(d.client.Broker(), postgres.Options{Name: "shop", URL: d.pg.Via(server.Addr()), Namespace: d.client.Namespace()}))
+		db := must(postgres.Open(inclient.Store(d.client), postgres.Options{Name: "shop", URL: d.pg.Via(server.Addr()), Namespace: d.client.Namespace()}))
 		t.Cleanup(db.Close)
 		_, d.store = db.JobHistory()
 		d.copyPage(func() {})
-		gap, _, err := d.client.Broker().JobHistory().HistoryGap(d.ctx, new(must(d.client.Broker().QueueSettings(d.ctx, "in"))))
+		gap, _, err := inclient.Store(d.client).JobHistory().HistoryGap(d.ctx, new(must(inclient.Store(d.client).QueueSettings(d.ctx, "in"))))
 		check(err)
 		return gap
 	}

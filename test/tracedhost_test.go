@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
 	"parley/tracing"
@@ -32,9 +33,9 @@ type tracedHosts struct {
 	*tracetest.InMemoryExporter
 	t         *testing.T
 	redis     client.Options
-	telemetry tracing.Options      // of the next host
-	variables map[string]string    // of the next host
-	beforeRun func(*server.Server) // may be nil
+	telemetry tracing.PipelineOptions // of the next host
+	variables map[string]string       // of the next host
+	beforeRun func(*server.Server)    // may be nil
 	hosts     []*server.Server
 	stops     []func()
 }
@@ -42,7 +43,7 @@ type tracedHosts struct {
 func newTracedHosts(t *testing.T) *tracedHosts {
 	x := &tracedHosts{InMemoryExporter: tracetest.NewInMemoryExporter(), t: t}
 	x.redis = client.Options{URL: redistest.Shared(t).URL(), Namespace: redistest.Namespace(t)}
-	x.telemetry = tracing.Options{Exporter: x, Prometheus: "127.0.0.1:0"}
+	x.telemetry = tracing.PipelineOptions{Exporter: x, Prometheus: "127.0.0.1:0"}
 	t.Cleanup(x.stop)
 	return x
 }
@@ -76,13 +77,13 @@ func (x *tracedHosts) stop() {
 // send starts a job without a span of its own.
 func (x *tracedHosts) send(id, body string, properties map[string]string) {
 	m := api.Outgoing{MessageID: id, Body: []byte(body), Properties: properties}
-	must(x.hosts[0].Client().Broker().Send(x.t.Context(), "in", m))
+	must(inclient.Store(x.hosts[0].Client()).Send(x.t.Context(), "in", m))
 }
 
 func (x *tracedHosts) await(id string, status broker.JobStatus, waitsFor string) (job broker.Job) {
 	x.t.Helper()
 	redistest.Eventually(x.t, "job "+id+" to be "+string(status), func() bool {
-		job = must(x.hosts[0].Client().Broker().Job(x.t.Context(), "in", id, ""))
+		job = must(inclient.Store(x.hosts[0].Client()).Job(x.t.Context(), "in", id, ""))
 		return job.Status == status && strings.Contains(job.WaitsFor, waitsFor)
 	})
 	return job

@@ -16,6 +16,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/server"
 	"parley/internal/testkit/pgtest"
@@ -103,7 +104,7 @@ func TestEachDeadLetterWithoutAnAttemptHasOneSpan(t *testing.T) {
 	x.start(config)
 	for i := range each {
 		for _, queue := range []string{"in", "forwarding"} {
-			must(x.hosts[0].Client().Broker().Send(t.Context(), queue, broker.Outgoing{MessageID: fmt.Sprint(i), Properties: map[string]string{"traceparent": sender}}))
+			must(inclient.Store(x.hosts[0].Client()).Send(t.Context(), queue, broker.Outgoing{MessageID: fmt.Sprint(i), Properties: map[string]string{"traceparent": sender}}))
 		}
 	}
 	redistest.Eventually(t, "their spans", func() bool { return len(x.named("dead-letter ")) >= 2*each })
@@ -126,8 +127,8 @@ func TestDeadLettersThatNoHostTracesInTimeAreCounted(t *testing.T) {
 	x := newTracedHosts(t)
 	defer x.stop()
 	traced := x.telemetry
-	x.telemetry = tracing.Options{Prometheus: traced.Prometheus}
-	untraced := x.start(config).Client().Broker()
+	x.telemetry = tracing.PipelineOptions{Prometheus: traced.Prometheus}
+	untraced := inclient.Store(x.start(config).Client())
 	for range kept + beyond {
 		must(untraced.Send(t.Context(), "in", broker.Outgoing{}))
 	}

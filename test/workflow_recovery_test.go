@@ -7,6 +7,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -55,7 +56,7 @@ queues: [{name: orders, jobs: {}}, {name: parcels, jobs: {}}]`, fileWith(t, pg.U
 	check(s.Start(ctx))
 	t.Cleanup(func() { check(s.Shutdown(context.Background())) })
 
-	b := c.Broker()
+	b := inclient.Store(c)
 	await := func(queue string, status broker.JobStatus) (job broker.Job) {
 		t.Helper()
 		redistest.Eventually(t, fmt.Sprintf("a job of %s to be %s", queue, status), func() bool {

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/workflow"
 )
 
@@ -28,7 +29,7 @@ func testWorkflowSpans(t *testing.T, x *tracedHosts, hostCount int) {
 	const queues = "queues: [{name: in, jobs: {}, retry: {initial: 0s}}, {name: out}]"
 	var hosts []*workflow.Dispatcher
 	for range hostCount {
-		hosts = append(hosts, x.start(queues).Client().WorkflowTasks())
+		hosts = append(hosts, inclient.Of(x.start(queues).Client()).WorkflowTasks())
 	}
 	x.send("order", "", nil)
 	failure, send := &workflow.TaskFailure{Kind: "error", Message: "declined"}, workflow.TaskEffect{Kind: "send", Queue: "out", Message: []byte("{}")}

@@ -17,6 +17,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/redistest"
@@ -220,7 +221,7 @@ func TestATraceShowsHowWaitsAndTheWorkflowEnded(t *testing.T) {
 		x.send(id, id, nil)
 		if tc.ends == broker.JobCancelled {
 			x.await(id, broker.JobWaiting, "")
-			must(c.Broker().CancelJob(t.Context(), "in", id, ""))
+			must(inclient.Store(c).CancelJob(t.Context(), "in", id, ""))
 		}
 		x.await(id, tc.ends, "")
 	}
@@ -246,7 +247,7 @@ func TestTheSpanOfACrashNamesItsStep(t *testing.T) {
 	t.Parallel()
 	const step = `slow & "odd", 100%`
 	x, ctx := newTracedHosts(t), t.Context()
-	b := x.start("queues: [{name: in, jobs: {}}]").Client().Broker()
+	b := inclient.Store(x.start("queues: [{name: in, jobs: {}}]").Client())
 	x.send("a", "0", nil)
 	dying := must(b.OpenReader(ctx, "in", model.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
 	take := func() *model.Unit {
@@ -289,7 +290,7 @@ func TestACrashIsAnErrorOnlyInTheLastAttemptOfAStep(t *testing.T) {
 			<-inStep
 			x.stop() // releases the step uncounted
 
-			b := x.start(queues).Client().Broker()
+			b := inclient.Store(x.start(queues).Client())
 			dying := must(b.OpenReader(ctx, "in", model.ReaderOptions{Slots: 1, Lease: 2 * time.Second}))
 			redistest.Eventually(t, "a delivery", func() bool {
 				return len(must(dying.Turn(ctx, model.TurnRequest{Free: []int{0}, Empty: 1, Top: 1})).Units) > 0

@@ -17,7 +17,7 @@ import (
 
 // attempt holds the data of a delivery attempt until its span is emitted.
 type attempt struct {
-	t      *Telemetry
+	t      *Pipeline
 	traced bool // a span will be emitted for it
 
 	queue, plugin, digest, reader string
@@ -155,7 +155,7 @@ func (at *attempt) free() {
 }
 
 // Attempt implements host.Observer.
-func (t *Telemetry) Attempt(a *host.Attempt) host.AttemptSpan {
+func (t *Pipeline) Attempt(a *host.Attempt) host.AttemptSpan {
 	if t.unsampled(a) && !host.IsRetry(a.Unit) {
 		u := spareUntraced.Get().(*untraced)
 		u.t, u.told, u.jobEnqueued = t, *a, jobEnqueued(&a.Unit.Messages[0])
@@ -167,7 +167,7 @@ func (t *Telemetry) Attempt(a *host.Attempt) host.AttemptSpan {
 	return at
 }
 
-func (t *Telemetry) newAttempt(a *host.Attempt) *attempt {
+func (t *Pipeline) newAttempt(a *host.Attempt) *attempt {
 	at := spare.Get().(*attempt)
 	at.t, at.queue, at.plugin, at.digest, at.reader = t, a.Queue, a.Plugin, a.Digest, a.Reader
 	at.number, at.messages, at.start, at.trial = a.Number, len(a.Unit.Messages), a.Start, a.Trial
@@ -390,7 +390,7 @@ func (at *attempt) Settled(s host.Settled) {
 }
 
 // Died implements host.Observer. It emits the span of an attempt whose host crashed (G9).
-func (t *Telemetry) Died(d *model.DeadAttempt) {
+func (t *Pipeline) Died(d *model.DeadAttempt) {
 	if d.Token != "" {
 		t.lockExpired(d)
 		return
@@ -422,4 +422,4 @@ func (t *Telemetry) Died(d *model.DeadAttempt) {
 }
 
 // LeaseLost implements host.Observer.
-func (t *Telemetry) LeaseLost(queue, _ string, units int) { t.metrics.leaseLost(queue, units) }
+func (t *Pipeline) LeaseLost(queue, _ string, units int) { t.metrics.leaseLost(queue, units) }

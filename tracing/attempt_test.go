@@ -259,7 +259,7 @@ func TestAProducersDecisionIsFollowed(t *testing.T) {
 	if !strings.HasSuffix(tp, "-00") || len(b.spans()) != 0 {
 		t.Errorf("got %s and %d spans, want the unsampled context and none", tp, len(b.spans()))
 	}
-	none := setup(t, func(o *Options) { o.Ratio = -1 })
+	none := setup(t, func(o *PipelineOptions) { o.Ratio = -1 })
 	none.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	if got := len(none.spans()); got != 0 {
 		t.Errorf("spans at ratio 0: got %d", got)
@@ -282,14 +282,14 @@ func TestProduce(t *testing.T) {
 	if got := b.named("process orders").Parent.SpanID(); got != s.SpanContext.SpanID() {
 		t.Errorf("parent of the attempt: got %s, want the producer %s", got, s.SpanContext.SpanID())
 	}
-	off, err := Setup(t.Context(), Options{})
+	off, err := NewPipeline(t.Context(), PipelineOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	plain := broker.Outgoing{}
 	off.Produce("hooks", &plain).End(model.Receipt{}, nil)
 	if plain.Properties != nil || off.Observer() != nil {
-		t.Error("a Telemetry that exports nothing touched the message, or observes")
+		t.Error("a Pipeline that exports nothing touched the message, or observes")
 	}
 }
 
@@ -315,7 +315,7 @@ func TestMessagesThatACommitSetsApartAreEvents(t *testing.T) {
 
 // TestAnAttemptHasTheSameIDsWhetherItIsSampledOrNot: the next attempt, which may be, links to them.
 func TestAnAttemptHasTheSameIDsWhetherItIsSampledOrNot(t *testing.T) {
-	all, few := setup(t, nil), setup(t, func(o *Options) { o.Ratio = 0.25 })
+	all, few := setup(t, nil), setup(t, func(o *PipelineOptions) { o.Ratio = 0.25 })
 	for i := range 40 {
 		m := []broker.Message{message(fmt.Sprint("m", i), 0, map[string]string{"color": "red"})}
 		sampled, _ := all.deliver(m, host.Result{}, model.Committed)

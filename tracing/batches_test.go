@@ -91,7 +91,7 @@ func TestAContextThatABatchPassesOnIsKept(t *testing.T) {
 }
 
 func TestAChainThroughBatchesIsBounded(t *testing.T) {
-	b := setup(t, func(*Options) {})
+	b := setup(t, func(*PipelineOptions) {})
 	properties := sentBy(producer)
 	for hop := 0; strings.Contains(properties[Traceparent], producer[3:35]); hop++ {
 		if hop > maxWorkflowSpans {

@@ -48,7 +48,7 @@ func (u *untraced) MeasureOmitted(s *host.SQLCall) {
 	u.t.measureOmitted(u.told.Queue, u.told.Plugin, s)
 }
 
-func (t *Telemetry) measureOmitted(queue, plugin string, s *host.SQLCall) {
+func (t *Pipeline) measureOmitted(queue, plugin string, s *host.SQLCall) {
 	t.omittedStatements.Add(1)
 	if now, _ := t.statementTrouble.may(plugin); now && t.traces {
 		t.opt.Log.Info("an attempt has more SQL statements than its trace keeps; the quickest are left out", slog.String("plugin", plugin))

@@ -14,7 +14,7 @@ import (
 
 func TestCallsAndStatementsAreTimedOnce(t *testing.T) {
 	for _, traces := range []bool{true, false} {
-		b := setup(t, func(o *Options) {
+		b := setup(t, func(o *PipelineOptions) {
 			if o.Prometheus = "127.0.0.1:0"; !traces {
 				o.Exporter = nil
 			}
@@ -50,7 +50,7 @@ func TestCallsAndStatementsAreTimedOnce(t *testing.T) {
 }
 
 func TestCallsHaveBoundedSeries(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	var res host.Result
 	for i := range 3 * maxReasonsOfQueue {
 		res.Calls = append(res.Calls, host.HTTPCall{Method: fmt.Sprint("M", i), Host: fmt.Sprintf("c%d.test", i), Port: 1 + i, Status: 600 + i%100})

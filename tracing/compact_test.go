@@ -20,7 +20,7 @@ const (
 )
 
 func TestACompactAttemptIsOneSpan(t *testing.T) {
-	b := setup(t, func(o *Options) { o.CompactSpans = true })
+	b := setup(t, func(o *PipelineOptions) { o.CompactSpans = true })
 	older, newer := message("m1", 0, nil), message("m2", 0, nil)
 	older.WaitingSince, newer.WaitingSince = epoch.Add(-3*time.Second), epoch.Add(-time.Second)
 	b.deliver([]broker.Message{newer, older}, host.Result{

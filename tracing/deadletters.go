@@ -14,7 +14,7 @@ import (
 
 // ExportDeadLetters exports a span for each dead letter that no attempt has made, such as an expired message, until ctx ends. each is
 // redisbroker.Broker.ExportUnattempted, which keeps them while the collector is unavailable. It returns at once if failures are not exported.
-func (t *Telemetry) ExportDeadLetters(ctx context.Context, each func(context.Context, func(context.Context, []broker.Event) error)) {
+func (t *Pipeline) ExportDeadLetters(ctx context.Context, each func(context.Context, func(context.Context, []broker.Event) error)) {
 	if !t.exportsFailures {
 		return
 	}
@@ -35,7 +35,7 @@ func (t *Telemetry) ExportDeadLetters(ctx context.Context, each func(context.Con
 }
 
 // uploadDeadLetters tries once, and returns an error if a later try may succeed. timeouts counts those of consecutive calls.
-func (t *Telemetry) uploadDeadLetters(ctx context.Context, events []broker.Event, timeouts *int) (temporary error) {
+func (t *Pipeline) uploadDeadLetters(ctx context.Context, events []broker.Event, timeouts *int) (temporary error) {
 	var batch []finishedSpan
 	for _, e := range events {
 		if !isOverflow(e) {
@@ -67,7 +67,7 @@ func (t *Telemetry) uploadDeadLetters(ctx context.Context, events []broker.Event
 
 func isOverflow(e broker.Event) bool { return e.Fields["omitted"] != nil }
 
-func (t *Telemetry) queueDeadLetter(e broker.Event) {
+func (t *Pipeline) queueDeadLetter(e broker.Event) {
 	if omitted, isCount := e.Fields["omitted"].(int); isCount {
 		t.countDrop(&t.overFailureLimit, omitted, "queue "+e.Queue+" has made dead letters faster than hosts could trace them")
 	} else {
@@ -76,7 +76,7 @@ func (t *Telemetry) queueDeadLetter(e broker.Event) {
 }
 
 type deadLetterEvent struct {
-	t *Telemetry
+	t *Pipeline
 	broker.Event
 }
 

@@ -36,7 +36,7 @@ func TestAShutdownRepeatsNoDeltaThatIsUnderWay(t *testing.T) {
 	}))
 	defer collector.Close()
 	t.Setenv("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", "delta")
-	b := setup(t, func(o *Options) { o.Getenv, o.OTLP, o.Interval = os.Getenv, collector.URL, 10*time.Millisecond })
+	b := setup(t, func(o *PipelineOptions) { o.Getenv, o.OTLP, o.Interval = os.Getenv, collector.URL, 10*time.Millisecond })
 	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 	select {
 	case <-hasAttempt:
@@ -67,7 +67,7 @@ func attemptsIn(request *export.ExportMetricsServiceRequest) (sum int64) {
 }
 
 func TestADeltaHistogramHasTheExtremesAndExemplarsOfItsInterval(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	source, d := b.metrics.withExtremes(), &deltas{series: map[deltaKey]*deltaSeries{}}
 	for i, interval := range []struct {
 		seconds     []float64

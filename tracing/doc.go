@@ -1,9 +1,12 @@
-// Package tracing makes a span of every delivery attempt, and metrics of all of them. It is the only importer of the OpenTelemetry SDK.
+// Package tracing makes a span of every delivery attempt, and metrics of all of them.
+//
+// A parley.Server traces by itself. A program that only sends or receives calls [Setup], and passes the result to its client's WithTelemetry.
+// The other names of this package are for Parley's own host.
 //
 // Span shapes. An attempt is a CONSUMER span "process <queue>". The first attempt is the child of its producer; a later one is the root
 // of a new trace with links to the producer and to the attempt before, and so is the first attempt of a resubmitted dead letter. Its
 // children are the guest's own spans, and one PRODUCER span "send <destination>" for each message the handler staged, if it committed.
-// "spans: full" adds "guest <plugin>" and "settle <queue>". A producer outside of a handler makes the same PRODUCER span through Telemetry.Produce.
+// "spans: full" adds "guest <plugin>" and "settle <queue>". A producer outside of a handler makes the same PRODUCER span.
 // Status Error means that the outcome is final: dead-lettered, or the queue turned off. Every attempt carries parley.outcome.
 //
 // Sampling. A retry inherits the decision of its producer, and an attempt that fails is exported anyway; see sampling.go.

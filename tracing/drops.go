@@ -13,7 +13,7 @@ type dropCount struct {
 }
 
 // countDrop counts items, and logs why they were dropped at a limited rate.
-func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
+func (t *Pipeline) countDrop(count *dropCount, items int, why string) {
 	total := count.Add(int64(items))
 	if !count.isMuted.Swap(true) {
 		time.AfterFunc(troublePause, func() { count.isMuted.Store(false) })
@@ -22,11 +22,11 @@ func (t *Telemetry) countDrop(count *dropCount, items int, why string) {
 }
 
 // CountUnstored adds traces of successful attempts that were not stored for the console to the metric parley.telemetry.dropped.
-func (t *Telemetry) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
+func (t *Pipeline) CountUnstored(traces int) { t.unstored.Add(int64(traces)) }
 
 // ExportFails reports whether the OTLP collector has failed the latest request with spans, or log records wait for a retry. Rejected log
 // records do not count: some collectors take none, and a quiet host may not send the next for days.
-func (t *Telemetry) ExportFails() bool {
+func (t *Pipeline) ExportFails() bool {
 	if t == nil {
 		return false
 	}
@@ -37,7 +37,7 @@ func (t *Telemetry) ExportFails() bool {
 }
 
 // dropsByReason has the values of parley.telemetry.dropped.
-func (t *Telemetry) dropsByReason() map[string]int64 {
+func (t *Pipeline) dropsByReason() map[string]int64 {
 	return map[string]int64{
 		"queue_full": t.full.Load(), "export_failed": t.failed.Load(), "log_record": t.unlogged.Load(), "metric_export": t.failedMetricExports.Load(),
 		"failure_limit": t.overFailureLimit.Load(), "plugin_limit": t.ofPlugins.Load(), "statement_limit": t.omittedStatements.Load(),

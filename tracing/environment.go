@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// environment reads the standard OTEL_ variables. They override Options, as the environment does everywhere in Parley. The exporters read
+// environment reads the standard OTEL_ variables. They override PipelineOptions, as the environment does everywhere in Parley. The exporters read
 // OTEL_EXPORTER_OTLP_HEADERS, _TIMEOUT, _COMPRESSION, _CERTIFICATE and _CLIENT_… themselves. An unsupported value logs one warning and counts
 // as unset.
 type environment struct {

@@ -103,7 +103,7 @@ func TestTheVariablesAreObeyed(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	b := setup(t, func(o *Options) { o.Getenv = os.Getenv })
+	b := setup(t, func(o *PipelineOptions) { o.Getenv = os.Getenv })
 	unsampled := message("m", 0, map[string]string{Traceparent: producer[:53] + "00"})
 	b.deliver([]broker.Message{unsampled}, host.Result{}, model.Committed)
 	resource := map[string]string{}
@@ -120,7 +120,7 @@ func TestTheVariablesAreObeyed(t *testing.T) {
 		t.Errorf("headers: got %v", r.header)
 	}
 	t.Setenv("OTEL_SDK_DISABLED", "true")
-	if off := setup(t, func(o *Options) { o.Getenv = os.Getenv }); off.Observer() != nil {
+	if off := setup(t, func(o *PipelineOptions) { o.Getenv = os.Getenv }); off.Observer() != nil {
 		t.Error("OTEL_SDK_DISABLED: something observes")
 	}
 }
@@ -143,7 +143,7 @@ func TestWhatCannotBeObeyedIsOneWarning(t *testing.T) {
 		t.Run(c[0], func(t *testing.T) {
 			t.Setenv(c[0], c[1])
 			log, collector := &lines{}, (&receiver{}).serveHTTP(t)
-			setup(t, func(o *Options) {
+			setup(t, func(o *PipelineOptions) {
 				o.Getenv, o.OTLP, o.Log, o.GlobalErrorHandler = os.Getenv, collector, slog.New(slog.NewTextHandler(log, nil)), true
 			})
 			if log.count(c[2]) != 1 || log.count("s3cret") != 0 {
@@ -156,7 +156,7 @@ func TestWhatCannotBeObeyedIsOneWarning(t *testing.T) {
 func TestTheVariablesLimitSpans(t *testing.T) {
 	t.Setenv("OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT", "5")
 	t.Setenv("OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT", "3")
-	b := setup(t, func(o *Options) { o.Getenv = os.Getenv })
+	b := setup(t, func(o *PipelineOptions) { o.Getenv = os.Getenv })
 	b.deliver([]broker.Message{message("größer", 0, nil)}, host.Result{}, model.Committed)
 	if s := b.named("process orders"); len(s.Attributes) != 5 || s.DroppedAttributes == 0 || value(s, "messaging.message.id") != "grö" {
 		t.Errorf("got %v and %d dropped, want five of three characters at most", s.Attributes, s.DroppedAttributes)
@@ -164,7 +164,7 @@ func TestTheVariablesLimitSpans(t *testing.T) {
 }
 
 func TestEachHostExportsUnderItsName(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Instance = "anna:7" })
+	b := setup(t, func(o *PipelineOptions) { o.Instance = "anna:7" })
 	b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 	if got, _ := b.named("process orders").Resource.Set().Value("service.instance.id"); got.AsString() != "anna:7" {
 		t.Errorf("service.instance.id: got %q", got.AsString())
@@ -181,7 +181,7 @@ func TestACommandTriesItsCollectorOnce(t *testing.T) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}))
 	defer busy.Close()
-	b := setup(t, func(o *Options) { o.OTLP, o.SpansOnly, o.NoRetry = busy.URL, true, true })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.SpansOnly, o.NoRetry = busy.URL, true, true })
 	b.Produce("orders", &broker.Outgoing{}).End(model.Receipt{}, nil)
 	if err := b.Flush(t.Context()); err != nil || tries.Load() != 1 {
 		t.Errorf("got %d tries and %v, want one", tries.Load(), err)

@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/model"
+	"parley/internal/testkit/spantext"
 )
 
 func TestOneBadStringCostsNoOtherSpan(t *testing.T) {
@@ -28,7 +29,7 @@ func TestOneBadStringCostsNoOtherSpan(t *testing.T) {
 			} else {
 				url = r.serveGRPC(t)
 			}
-			b := setup(t, func(o *Options) { o.OTLP, o.Exporter = url, nil })
+			b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = url, nil })
 			for i := range 511 {
 				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 			}
@@ -106,7 +107,7 @@ func neverTimeOutExports(t *testing.T) {
 func TestABrokenExporterCostsDeliveryNothing(t *testing.T) {
 	neverTimeOutExports(t)
 	r := &receiver{block: make(chan struct{})}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = r.serveHTTP(t), nil, 64 })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Queue = r.serveHTTP(t), nil, 64 })
 	const attempts = 20_000
 	for i := range attempts {
 		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
@@ -129,7 +130,7 @@ func TestABrokenExporterCostsDeliveryNothing(t *testing.T) {
 
 func TestAFullDiskAtTheCollectorIsCounted(t *testing.T) {
 	r := &receiver{refuse: true}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	for i := range 100 {
 		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 	}
@@ -159,7 +160,7 @@ func TestATakenMetricsPortIsOneWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	b := setup(t, func(o *Options) { o.Prometheus = l.Addr().String() })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = l.Addr().String() })
 	if got := b.log.count("failed to serve the metrics endpoint"); got != 1 {
 		t.Errorf("warnings: got %d, want 1", got)
 	}
@@ -169,15 +170,15 @@ func TestATakenMetricsPortIsOneWarning(t *testing.T) {
 
 func TestEndpointsAreChecked(t *testing.T) {
 	for _, url := range []string{"localhost:4317", "ftp://x", "http://", "http://a b"} {
-		if _, err := Setup(t.Context(), Options{OTLP: url}); !errors.Is(err, ErrEndpoint) {
+		if _, err := NewPipeline(t.Context(), PipelineOptions{OTLP: url}); !errors.Is(err, ErrEndpoint) {
 			t.Errorf("%s: got %v, want ErrEndpoint", url, err)
 		}
 	}
 }
 
 func TestTreePrinter(t *testing.T) {
-	tree := &TreePrinter{Attributes: []string{"parley.attempt", "parley.outcome", "error.type"}}
-	b := setup(t, func(o *Options) { o.Exporter = tree })
+	tree := &spantext.TreePrinter{Attributes: []string{"parley.attempt", "parley.outcome", "error.type"}}
+	b := setup(t, func(o *PipelineOptions) { o.Exporter = tree })
 	m := broker.Outgoing{MessageID: "m1"}
 	b.Produce("orders", &m).End(model.Receipt{MessageID: "m1"}, nil)
 	res := failed(model.ReasonTrap, "unreachable")
@@ -232,7 +233,7 @@ func TestIDsAreTheSameOnEveryHostAndDifferOtherwise(t *testing.T) {
 
 // BenchmarkCountedAttempt is what metrics add to each attempt.
 func BenchmarkCountedAttempt(b *testing.B) {
-	tel, err := Setup(b.Context(), Options{Page: func(http.Handler) {}})
+	tel, err := NewPipeline(b.Context(), PipelineOptions{Page: func(http.Handler) {}})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -250,7 +251,7 @@ func BenchmarkCountedAttempt(b *testing.B) {
 func BenchmarkObservedAttempt(b *testing.B) {
 	for name, ratio := range map[string]float64{"all kept": 1, "hardly any kept": 1e-9} {
 		b.Run(name, func(b *testing.B) {
-			tel, err := Setup(b.Context(), Options{Exporter: tracetest.NewNoopExporter(), Ratio: ratio, SpansOnly: true})
+			tel, err := NewPipeline(b.Context(), PipelineOptions{Exporter: tracetest.NewNoopExporter(), Ratio: ratio, SpansOnly: true})
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -13,7 +13,7 @@ import (
 )
 
 // exportSpans sends a batch to Options.Exporter and to the collector.
-func (t *Telemetry) exportSpans(batch []finishedSpan, bytes int) {
+func (t *Pipeline) exportSpans(batch []finishedSpan, bytes int) {
 	if t.exporter != nil {
 		t.spansExported(len(batch), t.exportWhole(batch), nil)
 	}
@@ -27,7 +27,7 @@ func (t *Telemetry) exportSpans(batch []finishedSpan, bytes int) {
 }
 
 // spansExported counts what a request has lost. to is nil unless that went to a collector.
-func (t *Telemetry) spansExported(spans int, err error, to *endpoint) {
+func (t *Pipeline) spansExported(spans int, err error, to *endpoint) {
 	if lost := failureOf(err).lost(spans); lost > 0 {
 		t.failed.Add(int64(lost))
 		t.trouble.export(t.life, "spans could not be exported and are dropped", err, to)
@@ -39,7 +39,7 @@ func (t *Telemetry) spansExported(spans int, err error, to *endpoint) {
 // collectorWarns is logged for a partial success that rejects nothing.
 const collectorWarns = "the collector has accepted a request with a warning"
 
-func (t *Telemetry) uploadSpans(ctx context.Context, batch []finishedSpan) error {
+func (t *Pipeline) uploadSpans(ctx context.Context, batch []finishedSpan) error {
 	request, err := requestOf(batch)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (t *Telemetry) uploadSpans(ctx context.Context, batch []finishedSpan) error
 	return t.otlp.UploadTraces(ctx, request)
 }
 
-func (t *Telemetry) exportWhole(batch []finishedSpan) error {
+func (t *Pipeline) exportWhole(batch []finishedSpan) error {
 	ctx, cancel := context.WithTimeout(t.life, t.exportLimit)
 	defer cancel()
 	spans := make([]sdktrace.ReadOnlySpan, len(batch))

@@ -27,7 +27,7 @@ const (
 // exportRequests runs the requests of one signal concurrently, and retries them. OpenTelemetry's clients would give up after one timeout, and at once if
 // the connection is refused.
 type exportRequests struct {
-	t        *Telemetry
+	t        *Pipeline
 	what     string // for the log
 	to       *endpoint
 	timeout  time.Duration // of one try
@@ -43,7 +43,7 @@ type exportRequests struct {
 	lines      trouble
 }
 
-func (t *Telemetry) newRequests(what string, to *endpoint, most int, timeout time.Duration) *exportRequests {
+func (t *Pipeline) newRequests(what string, to *endpoint, most int, timeout time.Duration) *exportRequests {
 	return &exportRequests{
 		t: t, what: what, to: to, timeout: timeout, retryFor: maxRetryTime, probeAfter: probeInterval, slots: make(chan struct{}, most), lines: trouble{log: t.opt.Log},
 	}

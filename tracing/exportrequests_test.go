@@ -33,21 +33,21 @@ func TestARequestThatIsTooLargeIsSplit(t *testing.T) {
 		arrived[r.URL.Path] += strings.Count(string(body), marker)
 	}))
 	defer s.Close()
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
 	b.trouble.say("a warning of another kind", errors.ErrUnsupported)
 	h := NewLogHandler()
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	text := attribute.String("text", marker+strings.Repeat("x", 4000))
 	for i := range items {
 		reported := &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "paid", 1, text, attribute.Int("id", i))}}
-		ending{res: host.Result{Attributes: []attribute.KeyValue{text}, Telemetry: reported}}.run(b.Telemetry, "orders", i)
+		ending{res: host.Result{Attributes: []attribute.KeyValue{text}, Telemetry: reported}}.run(b.Pipeline, "orders", i)
 		slog.New(h).Info(text.Value.AsString())
 	}
 	var neverFits host.Result
 	for range maxEvents {
 		neverFits.Logs = append(neverFits.Logs, host.LogLine{Text: strings.Repeat("x", 1000)})
 	}
-	ending{res: neverFits}.run(b.Telemetry, "orders", items)
+	ending{res: neverFits}.run(b.Pipeline, "orders", items)
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -71,8 +71,8 @@ func TestFailedExportsAreCountedAndNameTheEndpoint(t *testing.T) {
 	}))
 	defer s.Close()
 	withSecrets := strings.Replace(s.URL, "//", "//user:secret@", 1) + "?key=secret"
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = withSecrets, nil, time.Hour })
-	ending{}.run(b.Telemetry, "orders", 1)
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Interval = withSecrets, nil, time.Hour })
+	ending{}.run(b.Pipeline, "orders", 1)
 	err := b.Shutdown(t.Context())
 	if failed := b.dropsByReason()["metric_export"]; err == nil || failed != 1 {
 		t.Errorf("counted %d failed exports of metrics: %v", failed, err)
@@ -87,9 +87,9 @@ func TestAQuietHostLearnsThatItsCollectorIsRepaired(t *testing.T) {
 	status.Store(http.StatusUnauthorized)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(status.Load())) }))
 	defer s.Close()
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Interval = s.URL, nil, time.Hour })
 	b.pipe.requests.probeAfter = time.Millisecond
-	ending{}.run(b.Telemetry, "orders", 1)
+	ending{}.run(b.Pipeline, "orders", 1)
 	_ = b.Flush(t.Context()) // the collector rejects it
 	redistest.Eventually(t, "the rejection", b.ExportFails)
 	status.Store(http.StatusOK)

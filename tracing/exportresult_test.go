@@ -49,7 +49,7 @@ func TestOnlyLostMetricsAreDrops(t *testing.T) {
 		"a rejected point": {partly(1), 1, ""},
 	} {
 		url, _ := serveSignal(t, signalMetrics, c.answer)
-		b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Interval = url, nil, time.Hour })
+		b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Interval = url, nil, time.Hour })
 		_ = b.Shutdown(t.Context()) // it returns the rejection
 		if got := b.dropsByReason()["metric_export"]; got != c.drops || b.log.count(c.logs) == 0 {
 			t.Errorf("%s: %d drops, want %d, and the log %s", name, got, c.drops, b.log)
@@ -62,11 +62,11 @@ func TestRetryAfterPausesTheWholeSignal(t *testing.T) {
 		w.Header().Set("Retry-After", "600")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.OTLP, o.Exporter, o.Getenv = url, nil, func(name string) string { return map[string]string{"OTEL_BSP_SCHEDULE_DELAY": "1"}[name] }
 	})
 	for batches := range int32(3) {
-		ending{}.run(b.Telemetry, "orders", int(batches))
+		ending{}.run(b.Pipeline, "orders", int(batches))
 		redistest.Eventually(t, "the batch to wait", func() bool { return b.pipe.requests.retrying.Load() == batches+1 })
 	}
 	if got := requests.Load(); got != 1 {
@@ -77,8 +77,8 @@ func TestRetryAfterPausesTheWholeSignal(t *testing.T) {
 func TestASlowCollectorGetsAtMostTwoCopies(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "500")
 	url, requests := serveSignal(t, signalTraces, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = url, nil })
-	ending{}.run(b.Telemetry, "orders", 1)
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = url, nil })
+	ending{}.run(b.Pipeline, "orders", 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()
 	if err := b.Flush(ctx); err != nil || requests.Load() > maxTimeouts {
@@ -97,8 +97,8 @@ func TestTheCertificateVariable(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", file)
 	for url, warnings := range map[string]int{secure.URL: 0, r.serveHTTP(t): 1} {
 		before := len(r.all())
-		b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.NoRetry = url, nil, true })
-		ending{}.run(b.Telemetry, "orders", 1)
+		b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.NoRetry = url, nil, true })
+		ending{}.run(b.Pipeline, "orders", 1)
 		if err := b.Flush(t.Context()); err != nil || len(r.all()) == before || b.log.count("OTEL_EXPORTER_OTLP_CERTIFICATE is ignored") != warnings {
 			t.Errorf("%s got %d spans: %v %s", url, len(r.all())-before, err, b.log)
 		}

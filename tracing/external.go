@@ -17,7 +17,7 @@ import (
 // attempt. It derives the same span id as the process that received the message.
 
 // Received implements client.Telemetry.
-func (t *Telemetry) Received(ctx context.Context, path string, d model.Delivery) (context.Context, string) {
+func (t *Pipeline) Received(ctx context.Context, path string, d model.Delivery) (context.Context, string) {
 	if t.Observer() == nil {
 		return ctx, ""
 	}
@@ -30,7 +30,7 @@ func (t *Telemetry) Received(ctx context.Context, path string, d model.Delivery)
 	return at.Context(ctx), at.Traceparent()
 }
 
-func (t *Telemetry) externalAttempt(path string, d model.Delivery) *attempt {
+func (t *Pipeline) externalAttempt(path string, d model.Delivery) *attempt {
 	start := time.Now()
 	if !d.ReceivedAt.IsZero() && d.ReceivedAt.Before(start) { // the receiver's clock may be ahead
 		start = d.ReceivedAt
@@ -47,7 +47,7 @@ func (t *Telemetry) externalAttempt(path string, d model.Delivery) *attempt {
 func attemptNumber(m *broker.Message) int { return m.Delivery() + model.Postponements(m) }
 
 // Settling implements client.Telemetry.
-func (t *Telemetry) Settling(
+func (t *Pipeline) Settling(
 	path, client string, all []model.TokenSettlement, locked func(tokens []string) []model.Delivery,
 ) func([]model.SettleResult) {
 	if t.Observer() == nil {
@@ -93,7 +93,7 @@ func (t *Telemetry) Settling(
 	}
 }
 
-func (t *Telemetry) lockExpired(d *model.DeadAttempt) {
+func (t *Pipeline) lockExpired(d *model.DeadAttempt) {
 	at := t.received.take(d.Token)
 	if at == nil {
 		unit := &model.Unit{Messages: []broker.Message{d.Message}}

@@ -41,7 +41,7 @@ func TestTheSeriesOfDeletedQueuesGo(t *testing.T) {
 }
 
 func TestDeploysDoNotAddSeriesOfFailedJobsWithoutEnd(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	fail := func(queue, digest string) {
 		result := failed(model.ReasonTrap, "unreachable")
 		s := b.Observer().Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Digest: digest, Number: 1, Unit: &model.Unit{Messages: jobMessage("a")}, Start: epoch})

@@ -16,7 +16,7 @@ import (
 
 // gauges holds the instruments that are read at collection time.
 type gauges struct {
-	t *Telemetry
+	t *Pipeline
 	m *metrics
 
 	hostGauges
@@ -79,7 +79,7 @@ func (k *maker) counter(name, what string) metric.Int64ObservableCounter {
 }
 
 // observe registers the gauges.
-func (t *Telemetry) observe(meter metric.Meter, g *gauges) error {
+func (t *Pipeline) observe(meter metric.Meter, g *gauges) error {
 	k := &maker{Meter: meter}
 	g.hostGauges, g.queueGauges, g.storeGauges, g.poolGauges = makeHostGauges(k), makeQueueGauges(k), makeStoreGauges(k), makePoolGauges(k)
 	g.ofMonitors, g.ofQueues = newGroupTotals(g.m.groups), newGroupTotals(g.m.groups)
@@ -111,7 +111,7 @@ func (g *gauges) takeBaseline(ctx context.Context) {
 }
 
 // register registers a callback until Shutdown, because a caller's meter outlives t.
-func (t *Telemetry) register(meter metric.Meter, read metric.Callback, instruments ...metric.Observable) error {
+func (t *Pipeline) register(meter metric.Meter, read metric.Callback, instruments ...metric.Observable) error {
 	r, err := meter.RegisterCallback(read, instruments...)
 	if err == nil {
 		t.callbacks = append(t.callbacks, r)

@@ -30,7 +30,7 @@ func TestAGroupSharesItsSeriesAndNotItsSpans(t *testing.T) {
 		q.Name, q.Counts.Ready, q.Status = name, int64(n+1), []broker.QueueStatus{broker.QueueOff, broker.QueueActive}[n%2]
 		queues, monitors = append(queues, q), append(monitors, host.MonitorInfo{Queue: name, Plugin: name, Running: 2})
 	}
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 		o.Measure = func(context.Context) (model.Measures, error) { return model.Measures{Queues: queues}, nil }
 	})
@@ -131,7 +131,7 @@ func TestAGroupCountsNoHistoryOfItsMembers(t *testing.T) {
 }
 
 func TestTheCountersOfJobsStartAtZero(t *testing.T) {
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 		o.Measure = func(context.Context) (m model.Measures, _ error) {
 			for _, name := range []string{"t-idle", "nightly", "elsewhere"} {
@@ -152,7 +152,7 @@ func TestTheCountersOfJobsStartAtZero(t *testing.T) {
 func TestAGroupCountsWhatHappensBeforeTheFirstScrape(t *testing.T) {
 	var q model.QueueMeasures
 	q.Name, q.DeadReasons = "t-a", []broker.ReasonCount{{Reason: "Bug", Ever: 50}}
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 		o.Measure = func(context.Context) (model.Measures, error) {
 			return model.Measures{Queues: []model.QueueMeasures{q}}, nil
@@ -170,7 +170,7 @@ func TestAPausedMemberRaisesNoFlagOfItsGroup(t *testing.T) {
 		}
 		q.Name, q.Status, q.MaxSize, q.QuotaBytes, q.Counts.Total, q.Expired, q.At, q.ExpiredAt = "t-a", status, 100, 100, 1, 1, epoch, epoch
 		q.Blocked = []broker.BlockedTask{{Task: "forwarding"}}
-		b := setup(t, func(o *Options) {
+		b := setup(t, func(o *PipelineOptions) {
 			o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 			o.Measure = func(context.Context) (model.Measures, error) {
 				return model.Measures{Queues: []model.QueueMeasures{q}}, nil

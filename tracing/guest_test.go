@@ -20,12 +20,13 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/model"
+	"parley/internal/testkit/spantext"
 )
 
 func TestAGuestsSpansAreATree(t *testing.T) {
 	for _, ownProvider := range []bool{false, true} {
 		kept := tracetest.NewInMemoryExporter()
-		b := setup(t, func(o *Options) {
+		b := setup(t, func(o *PipelineOptions) {
 			if o.Exporter = kept; ownProvider {
 				o.TracerProvider = sdktrace.NewTracerProvider(sdktrace.WithSyncer(kept))
 			}
@@ -74,7 +75,7 @@ func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 	if got := fmt.Sprint(child.SpanContext.TraceID()[0], child.DroppedAttributes, child.DroppedEvents, link.DroppedAttributeCount, link.SpanContext.TraceState()); got != "9 3 4 5 a=1" {
 		t.Errorf("child: %s", got)
 	}
-	if process := b.named("process orders"); eventText(process.Events[1]) != "declined" || process.DroppedEvents != 1 {
+	if process := b.named("process orders"); spantext.EventText(process.Events[1]) != "declined" || process.DroppedEvents != 1 {
 		t.Errorf("the first line is %v, and %d were dropped", process.Events[1], process.DroppedEvents)
 	}
 }
@@ -101,7 +102,7 @@ func measured(kind, name string, value float64, attributes ...attribute.KeyValue
 }
 
 func TestAGuestsMetricsAreExportedAndCannotPassForParleys(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	latency := measured("histogram", "http.client.request.duration", 0.7)
 	latency.Unit, latency.Bounds = "s", []float64{0.5, 1}
 	for range 2 {
@@ -131,7 +132,7 @@ func TestAGuestsMetricsAreExportedAndCannotPassForParleys(t *testing.T) {
 
 func TestAGuestsMetricsReachTheCallersProvider(t *testing.T) {
 	reader := sdkmetric.NewManualReader()
-	b := setup(t, func(o *Options) { o.MeterProvider = sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader)) })
+	b := setup(t, func(o *PipelineOptions) { o.MeterProvider = sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader)) })
 	b.metrics.guests.record("orders", "stock", &host.GuestTelemetry{Metrics: []host.GuestSeries{measured("counter", "paid", 2)}})
 	var all metricdata.ResourceMetrics
 	if err := reader.Collect(t.Context(), &all); err != nil {
@@ -146,7 +147,7 @@ func TestAGuestsMetricsReachTheCallersProvider(t *testing.T) {
 }
 
 func TestAPluginsSeriesAreBoundedUntilItIsReplaced(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	g := &b.metrics.guests
 	record := func(plugin, digest, name string, series int) {
 		for i := range series {
@@ -180,7 +181,7 @@ func TestAPluginsSeriesAreBoundedUntilItIsReplaced(t *testing.T) {
 // BenchmarkAMillionAttributeValues reports how much the heap grows after the first tenth of a million attempts, each with another customer
 // on its span and on a counter. Run it with -benchtime 1x.
 func BenchmarkAMillionAttributeValues(b *testing.B) {
-	t, err := Setup(b.Context(), Options{Exporter: tracetest.NewNoopExporter(), Prometheus: "127.0.0.1:0", Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	t, err := NewPipeline(b.Context(), PipelineOptions{Exporter: tracetest.NewNoopExporter(), Prometheus: "127.0.0.1:0", Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -29,19 +29,19 @@ func wantSamples(t *testing.T, b *bundle, pattern, labels string, want ...string
 
 func TestAMeasurementCanWaitForTheCommit(t *testing.T) {
 	for _, ratio := range []float64{1, -1} {
-		b := setup(t, func(o *Options) { o.Prometheus, o.Ratio = "127.0.0.1:0", ratio })
+		b := setup(t, func(o *PipelineOptions) { o.Prometheus, o.Ratio = "127.0.0.1:0", ratio })
 		paid := measured("counter", "orders", 1, attribute.String("stage", "paid"))
 		paid.OnCommit = true
 		reported := &host.GuestTelemetry{Metrics: []host.GuestSeries{paid, measured("counter", "orders", 1, attribute.String("stage", "tried"))}}
 		for i, c := range []model.Consequence{model.RolledBack, model.Refused, model.Lost, model.DeadLettered, model.Committed} {
-			ending{host.Result{Telemetry: reported}, host.Settled{Consequence: c}}.run(b.Telemetry, "orders", i)
+			ending{host.Result{Telemetry: reported}, host.Settled{Consequence: c}}.run(b.Pipeline, "orders", i)
 		}
 		wantSamples(t, b, "^orders_total", "stage", "paid 1", "tried 5")
 	}
 }
 
 func TestADeployChangesBucketsAndKinds(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	g, stable := &b.metrics.guests, "v1"
 	record := func(digest, kind, name string, value float64, bounds ...float64) {
 		m := measured(kind, name, value)
@@ -77,7 +77,7 @@ func TestADeployChangesBucketsAndKinds(t *testing.T) {
 }
 
 func TestTheStableVersionReplacesADefinition(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	g := &b.metrics.guests
 	versions := map[string][]guestIdentity{
 		"v1": {{"stock", "", "counter"}, {"dur", "ms", "histogram"}, {"paid", "", "counter"}},
@@ -106,7 +106,7 @@ func TestTheStableVersionReplacesADefinition(t *testing.T) {
 }
 
 func TestAGaugeGoesWithItsVersions(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	g := &b.metrics.guests
 	watch := func(stable, onTrial string, units int64) {
 		b.Watch(func() []host.MonitorInfo {
@@ -170,7 +170,7 @@ func TestManySeriesFitTheRequestsOfGRPC(t *testing.T) {
 	metricspb.RegisterMetricsServiceServer(s, got)
 	go func() { _ = s.Serve(l) }()
 	defer s.Stop()
-	b := setup(t, func(o *Options) { o.OTLP, o.Interval = "grpc://"+l.Addr().String(), time.Hour })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Interval = "grpc://"+l.Addr().String(), time.Hour })
 	const series = 9250
 	for i := range series {
 		m := measured("histogram", "size", 1, attribute.String("route", fmt.Sprint(strings.Repeat("x", 200), i)))

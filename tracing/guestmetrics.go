@@ -30,7 +30,7 @@ var defaultBounds = []float64{0, 5, 10, 25, 50, 75, 100, 250, 500, 750, 1000, 25
 
 // guestMetrics adds up what the attempts of all plugins record. Unlike the SDK's instruments, it can forget series and change buckets.
 type guestMetrics struct {
-	t        *Telemetry
+	t        *Pipeline
 	monitors func() []host.MonitorInfo
 
 	mu       sync.Mutex                     // guards the rest

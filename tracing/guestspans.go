@@ -109,7 +109,7 @@ func (w *waitingSpans) add(plugin string, bytes int) bool {
 }
 
 // holdGuestSpans counts the guest's spans of an attempt that is about to wait for export, or drops them. It returns the size of those kept.
-func (t *Telemetry) holdGuestSpans(at *attempt, r rank) int {
+func (t *Pipeline) holdGuestSpans(at *attempt, r rank) int {
 	if len(at.result.Spans) == 0 && at.result.Telemetry == nil {
 		return 0
 	}
@@ -135,7 +135,7 @@ func (t *Telemetry) holdGuestSpans(at *attempt, r rank) int {
 	return 0
 }
 
-func (t *Telemetry) releaseGuestSpans(of ended) {
+func (t *Pipeline) releaseGuestSpans(of ended) {
 	if at, ok := of.(*attempt); ok && at.waitingBytes > 0 {
 		t.waiting.add(at.plugin, -at.waitingBytes)
 	}
@@ -150,7 +150,7 @@ func guestSpanBytes(s *host.GuestSpan) int {
 }
 
 // dropOfPlugin counts telemetry that exceeds a plugin's limits, and logs why at a limited rate.
-func (t *Telemetry) dropOfPlugin(plugin string, items int, reason string) {
+func (t *Pipeline) dropOfPlugin(plugin string, items int, reason string) {
 	t.ofPlugins.Add(int64(items))
 	if now, _ := t.pluginTrouble.may(plugin); now {
 		t.opt.Log.Warn("some of the plugin's telemetry is dropped", slog.String("plugin", plugin), slog.String("reason", reason))

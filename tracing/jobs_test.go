@@ -38,7 +38,7 @@ func samples(page, match, labels string) (found []string) {
 }
 
 func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Prometheus = "127.0.0.1:0"
 		o.Measure = func(context.Context) (model.Measures, error) {
 			evicted := broker.FinishedJobs{EvictedEarly: map[string]int64{"maxmemory": 7}}
@@ -77,7 +77,7 @@ func TestJobsAreMeasuredByHowTheyEnd(t *testing.T) {
 }
 
 func TestCancelledAttemptIsKeptForTheTraceAndIsNoError(t *testing.T) {
-	tel := &Telemetry{steps: &pipe[broker.Step]{}}
+	tel := &Pipeline{steps: &pipe[broker.Step]{}}
 	interrupted := &attempt{t: tel, settled: host.Settled{Consequence: model.Released}}
 	interrupted.result.Settlement.JobCancelled = true
 	rejected := &attempt{t: tel, settled: host.Settled{Consequence: model.Released, Err: broker.ErrJobCancelled}}

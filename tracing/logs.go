@@ -20,7 +20,7 @@ const maxRecords = 4096
 
 // logs exports log records.
 type logs struct {
-	t         *Telemetry
+	t         *Pipeline
 	logger    log.Logger
 	exporters chan sdklog.Exporter // the idle ones, since each takes one request at a time; nil with a LoggerProvider
 	waiting   *backlog[sdklog.Record]
@@ -30,7 +30,7 @@ type logs struct {
 	unsupported atomic.Int64 // records for which it had no route before that
 }
 
-func (t *Telemetry) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) error {
+func (t *Pipeline) setupLogs(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	if provider := t.opt.LoggerProvider; provider != nil {
 		t.logs = &logs{t: t, logger: provider.Logger(scope)}
 		return nil
@@ -99,7 +99,7 @@ func (l *logs) OnEmit(_ context.Context, r *sdklog.Record) error {
 	return nil
 }
 
-// Shutdown implements sdklog.Processor. Telemetry.Shutdown ends the pipe.
+// Shutdown implements sdklog.Processor. Pipeline.Shutdown ends the pipe.
 func (l *logs) Shutdown(context.Context) error { return nil }
 
 // ForceFlush implements sdklog.Processor.
@@ -162,7 +162,7 @@ func sizeOfRecord(r sdklog.Record) int {
 	return n
 }
 
-// LogHandler is a slog.Handler that exports lines as OpenTelemetry log records, once Use has given it a Telemetry that exports logs. A line with
+// LogHandler is a slog.Handler that exports lines as OpenTelemetry log records, once Use has given it a Pipeline that exports logs. A line with
 // trace_id and span_id, such as a handler's, belongs to that span. Safe for concurrent use.
 type LogHandler struct {
 	used  *atomic.Pointer[logs]
@@ -174,7 +174,7 @@ type LogHandler struct {
 func NewLogHandler() *LogHandler { return &LogHandler{used: &atomic.Pointer[logs]{}} }
 
 // Use makes h, and every handler derived from it, export through t.
-func (h *LogHandler) Use(t *Telemetry) { h.used.Store(t.logs) }
+func (h *LogHandler) Use(t *Pipeline) { h.used.Store(t.logs) }
 
 // Enabled implements slog.Handler.
 func (h *LogHandler) Enabled(_ context.Context, level slog.Level) bool {

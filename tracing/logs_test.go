@@ -15,11 +15,11 @@ import (
 // TestLinesBecomeRecords: a line of a handler is a log record of its span as soon as it is written, with the attributes that the span has too.
 func TestLinesBecomeRecords(t *testing.T) {
 	r := &receiver{tells: true}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	h := NewLogHandler()
 	log := slog.New(h).With("queue", "orders", "message_id", "m1", "trace_id", "0af7651916cd43dd8448eb211c80319c", "span_id", "b7ad6b7169203331")
 	log.Warn("nobody exports yet")
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	began := time.Now()
 	log.Debug("too little")
 	log.Warn("low \xff stock", "left", 3, slog.Group("shelf", "row", "b"))
@@ -54,9 +54,9 @@ func TestLinesBecomeRecords(t *testing.T) {
 
 // TestACollectorWithoutLogsIsReportedOnce, as Jaeger.
 func TestACollectorWithoutLogsIsReportedOnce(t *testing.T) {
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = (&receiver{}).serveHTTP(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = (&receiver{}).serveHTTP(t), nil })
 	h := NewLogHandler()
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	slog.New(h).Info("x")
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestACollectorWithoutLogsIsReportedOnce(t *testing.T) {
 
 func TestAPluginsRecordsHaveItsServiceName(t *testing.T) {
 	r := &receiver{tells: true}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	kept := &keptServices{}
 	for range maxLogRequests {
 		<-b.logs.exporters
@@ -76,7 +76,7 @@ func TestAPluginsRecordsHaveItsServiceName(t *testing.T) {
 	b.logs.exporters <- kept
 	b.NameServices(map[string]string{"orders": "billing"})
 	h := NewLogHandler()
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	slog.New(h).Info("of the plugin", "queue", "orders", "plugin", "p")
 	slog.New(h).Info("of the host", "queue", "orders")
 	slog.New(h).Info("of another plugin", "queue", "mail", "plugin", "q")

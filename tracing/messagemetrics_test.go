@@ -28,8 +28,8 @@ func (rejectingSender) Send(context.Context, string, ...broker.Outgoing) ([]mode
 }
 
 func TestMessagesAreCountedByTypeAndDestination(t *testing.T) {
-	for name, edit := range map[string]func(*Options){"with spans": func(*Options) {}, "without": func(o *Options) { o.Exporter = nil }} {
-		b := setup(t, func(o *Options) { edit(o); o.Prometheus = "127.0.0.1:0" })
+	for name, edit := range map[string]func(*PipelineOptions){"with spans": func(*PipelineOptions) {}, "without": func(o *PipelineOptions) { o.Exporter = nil }} {
+		b := setup(t, func(o *PipelineOptions) { edit(o); o.Prometheus = "127.0.0.1:0" })
 		commit := func(effects ...model.Effect) host.Result {
 			return host.Result{Settlement: model.Settlement{Effects: effects}}
 		}
@@ -64,7 +64,7 @@ func TestMessagesAreCountedByTypeAndDestination(t *testing.T) {
 
 func TestAMillionMessageTypesLeaveMemoryFlat(t *testing.T) {
 	tier.Slow(t)
-	b := setup(t, func(o *Options) { o.Exporter, o.Prometheus = nil, "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Exporter, o.Prometheus = nil, "127.0.0.1:0" })
 	told := host.Attempt{Queue: "orders", Number: 1, Unit: &model.Unit{Messages: typed("")}, Start: epoch}
 	heapAfter := func(from, to int) int64 {
 		var res host.Result

@@ -17,7 +17,7 @@ import (
 // The SDK makes one export at a time.
 type batchedMetrics struct {
 	sdkmetric.Exporter
-	t      *Telemetry
+	t      *Pipeline
 	to     *endpoint
 	totals *queueTotals
 	deltas *deltas // nil under cumulative temporality
@@ -27,7 +27,7 @@ type batchedMetrics struct {
 	isFailing               bool // the latest export has lost something
 }
 
-func (t *Telemetry) newMetricExporter(ctx context.Context, e *endpoint, g *gauges) (*batchedMetrics, error) {
+func (t *Pipeline) newMetricExporter(ctx context.Context, e *endpoint, g *gauges) (*batchedMetrics, error) {
 	otlp, err := e.metricExporter(ctx, &t.trouble)
 	b := &batchedMetrics{Exporter: otlp, t: t, to: e, totals: &queueTotals{g: g, start: time.Now(), claimed: map[totalKey]*claimedTotal{}, descriptions: map[string]string{}}}
 	if t.env.prefersDeltas() {

@@ -51,7 +51,7 @@ type attemptSeries struct {
 	process, handler, settle   *histogram
 }
 
-func (t *Telemetry) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
+func (t *Pipeline) setupMetrics(ctx context.Context, e *endpoint, res *resource.Resource) error {
 	m := &metrics{counted: newCounted(), groups: t.opt.GroupOf}
 	m.guests.t, m.guests.monitors = t, m.watched
 	var readers []sdkmetric.Option
@@ -211,7 +211,7 @@ func present(all ...attribute.KeyValue) []attribute.KeyValue {
 }
 
 // ScriptObserver returns the callback for model.Meter.ObserveScripts, or nil if metrics are off.
-func (t *Telemetry) ScriptObserver() func(script string, took time.Duration) {
+func (t *Pipeline) ScriptObserver() func(script string, took time.Duration) {
 	m := t.metrics
 	if m == nil {
 		return nil
@@ -227,7 +227,7 @@ func (t *Telemetry) ScriptObserver() func(script string, took time.Duration) {
 
 // Watch exports a host's queue monitors as metrics; pass host.Host.Monitors. Their counters are initialized to 0, because a rate query would
 // otherwise miss the first increment.
-func (t *Telemetry) Watch(monitors func() []host.MonitorInfo) {
+func (t *Pipeline) Watch(monitors func() []host.MonitorInfo) {
 	m := t.metrics
 	if m == nil {
 		return

@@ -62,7 +62,7 @@ func promtool(t *testing.T, input string, args ...string) string {
 
 func TestMetricsPage(t *testing.T) {
 	at := time.Now()
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
 		o.Version = "v1.2.3 (commit abc, go1.26)"
 		o.Measure = func(context.Context) (model.Measures, error) {
@@ -171,7 +171,7 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 		}
 		all.Queues = append(all.Queues, model.QueueMeasures{QueueInfo: info})
 	}
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
 		o.Measure = func(context.Context) (model.Measures, error) { return all, nil }
 	})
@@ -223,7 +223,7 @@ func TestHostileHandlersMakeNoLargePage(t *testing.T) {
 func TestEveryQueueIsOnThePage(t *testing.T) {
 	tier.NoRace(t) // five times slower there, the scrape can reach the write timeout
 	const queues = 2500
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Exporter, o.Prometheus = nil, "127.0.0.1:0"
 		o.Measure = func(context.Context) (m model.Measures, err error) {
 			m.Queues = make([]model.QueueMeasures, queues)
@@ -275,7 +275,7 @@ func TestMetricsGoToTheCollector(t *testing.T) {
 		}
 	}))
 	defer collector.Close()
-	b := setup(t, func(o *Options) { o.Exporter, o.OTLP, o.Interval = nil, collector.URL, time.Hour })
+	b := setup(t, func(o *PipelineOptions) { o.Exporter, o.OTLP, o.Interval = nil, collector.URL, time.Hour })
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	if err := b.Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
@@ -306,7 +306,7 @@ func TestHistogramCountsUpToItsBounds(t *testing.T) {
 
 // A shutdown cancels the collection that is under way, and then makes the last one.
 func TestACancelledCollectionSpoilsNoLaterOne(t *testing.T) {
-	tel, err := Setup(t.Context(), Options{Prometheus: "127.0.0.1:0", Measure: func(ctx context.Context) (model.Measures, error) {
+	tel, err := NewPipeline(t.Context(), PipelineOptions{Prometheus: "127.0.0.1:0", Measure: func(ctx context.Context) (model.Measures, error) {
 		if ctx.Err() != nil {
 			return model.Measures{}, ctx.Err()
 		}
@@ -349,7 +349,7 @@ func TestLongLabelsStayDifferent(t *testing.T) {
 }
 
 func BenchmarkMeasuredAttempt(b *testing.B) {
-	tel, err := Setup(b.Context(), Options{Prometheus: "127.0.0.1:0"})
+	tel, err := NewPipeline(b.Context(), PipelineOptions{Prometheus: "127.0.0.1:0"})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -363,7 +363,7 @@ func BenchmarkMeasuredAttempt(b *testing.B) {
 }
 
 func TestHistogramsLeadToTraces(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	tp, _ := b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{}, model.Committed)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+b.MetricsAddr()+"/metrics", nil)
 	if err != nil {

@@ -32,7 +32,7 @@ func everything(t *testing.T) *bundle { return everythingWith(t, false) }
 
 func everythingWith(t *testing.T, compact bool) *bundle {
 	t.Helper()
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Instance, o.CompactSpans = "anna:7", compact
 		o.Prometheus, o.GroupOf = "127.0.0.1:0", groupOfTenants
 		o.Measure = func(context.Context) (model.Measures, error) {
@@ -89,7 +89,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	onTrial.Ran(&host.Result{})
 	onTrial.Settled(host.Settled{Consequence: model.Committed})
 	b.LeaseLost("orders", "r", 1)
-	b.queue(&deadLetterEvent{b.Telemetry, broker.Event{Queue: "orders"}})
+	b.queue(&deadLetterEvent{b.Pipeline, broker.Event{Queue: "orders"}})
 	return b
 }
 

@@ -35,7 +35,7 @@ func (c *decodingClient) UploadTraces(_ context.Context, spans []*tracepb.Resour
 func TestDirectExportSendsWhatTheLibrarySends(t *testing.T) {
 	t.Parallel()
 	state, _ := trace.ParseTraceState("a=1,b=2")
-	telemetry := &Telemetry{res: resource.NewWithAttributes("https://example.com/schema", attribute.String("service.name", "größe"))}
+	telemetry := &Pipeline{res: resource.NewWithAttributes("https://example.com/schema", attribute.String("service.name", "größe"))}
 	lengths := []int{16_370, 16_383, 16_384}
 	for n := range 140 { // the lengths of nested messages outgrow one byte at different points
 		lengths = append(lengths, n)

@@ -42,7 +42,7 @@ var terminalFailures = map[string]ending{
 	"queue off":       {failed(model.ReasonTrap, ""), host.Settled{Consequence: model.QueueTurned}},
 }
 
-func (e ending) run(t *Telemetry, queue string, number int) {
+func (e ending) run(t *Pipeline, queue string, number int) {
 	e.res.Settlement.Unit = &model.Unit{Messages: []broker.Message{{MessageID: "m", SequenceNumber: int64(number)}}}
 	now := time.Now()
 	at := t.Attempt(&host.Attempt{Queue: queue, Plugin: "stock", Number: 1, Unit: e.res.Settlement.Unit, Start: now})
@@ -120,7 +120,7 @@ func testOutage(t *testing.T, commits int, away time.Duration, variables map[str
 			r := &receiver{}
 			var isBack atomic.Bool
 			var storedFailures atomic.Int64
-			b := setup(t, func(o *Options) {
+			b := setup(t, func(o *PipelineOptions) {
 				o.OTLP, o.Exporter, o.SpansOnly = r.serveAway(t, name[:4], strings.HasSuffix(name, "up"), &isBack), nil, true
 				o.Getenv = func(name string) string { return variables[name] }
 				o.Keep = func(_ context.Context, steps []broker.Step) error {
@@ -131,11 +131,11 @@ func testOutage(t *testing.T, commits int, away time.Duration, variables map[str
 			for round := range ofEachKind {
 				next := time.After(away / ofEachKind)
 				for i := range commits / ofEachKind {
-					ending{}.run(b.Telemetry, "quick", round*commits+i)
+					ending{}.run(b.Pipeline, "quick", round*commits+i)
 				}
-				ending{res: host.Result{Elapsed: time.Second}}.run(b.Telemetry, "slow", round)
+				ending{res: host.Result{Elapsed: time.Second}}.run(b.Pipeline, "slow", round)
 				for kind, failure := range terminalFailures {
-					failure.run(b.Telemetry, kind, round)
+					failure.run(b.Pipeline, kind, round)
 				}
 				<-next
 			}
@@ -216,14 +216,14 @@ func TestLogExportOutlastsA404AndAnOutage(t *testing.T) {
 	t.Parallel()
 	r, isBack := &receiver{}, new(atomic.Bool)
 	isBack.Store(true)
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.OTLP = r.serveAway(t, "http", false, isBack)
 		o.Getenv = func(name string) string {
 			return map[string]string{"OTEL_BLRP_MAX_QUEUE_SIZE": "10", "OTEL_BLRP_MAX_EXPORT_BATCH_SIZE": "1"}[name]
 		}
 	})
 	h := NewLogHandler()
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	log := slog.New(h)
 	log.Info("has no route")
 	redistest.Eventually(t, "the 404", func() bool { return b.log.count("does not accept log records") == 1 })
@@ -254,7 +254,7 @@ func BenchmarkDistantCollector(b *testing.B) {
 		<-time.After(200 * time.Millisecond)
 	}))
 	defer s.Close()
-	t, err := Setup(b.Context(), Options{OTLP: s.URL, SpansOnly: true})
+	t, err := NewPipeline(b.Context(), PipelineOptions{OTLP: s.URL, SpansOnly: true})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // servePage sets up the Prometheus endpoint and returns its reader, or nil if there is no endpoint.
-func servePage(t *Telemetry, m *metrics) sdkmetric.Reader {
+func servePage(t *Pipeline, m *metrics) sdkmetric.Reader {
 	if t.opt.Prometheus == "" && t.opt.Page == nil {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (p *pageErrors) Println(why ...any) {
 	p.say("a scrape of the metrics endpoint is incomplete", errors.New(clean(fmt.Sprint(why...))))
 }
 
-func (t *Telemetry) listen(page http.Handler) error {
+func (t *Pipeline) listen(page http.Handler) error {
 	l, err := net.Listen("tcp", t.opt.Prometheus)
 	if err != nil {
 		return err

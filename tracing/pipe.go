@@ -7,7 +7,7 @@ const maxBatchBytes = 1_000_000
 
 // pipe takes finished items to an exporter, in batches and on a goroutine of its own. An item that could not be exported is counted by export.
 type pipe[T any] struct {
-	export   func(batch []T, bytes int) // may keep the batch; returns soon after Telemetry.life has ended
+	export   func(batch []T, bytes int) // may keep the batch; returns soon after Pipeline.life has ended
 	requests *exportRequests            // those that export starts; may be nil
 	size     func(T) int                // upper bound on an item's size in a request
 	count    int                        // greatest number of items in a batch

@@ -20,7 +20,7 @@ import (
 func TestBatchesAreCutByBytes(t *testing.T) {
 	tier.Slow(t)
 	r := &receiver{}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveGRPC(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveGRPC(t), nil })
 	const attempts = 40
 	line := host.LogLine{Time: epoch, Text: strings.Repeat("é", maxText/2), Stream: "log"}
 	for i := range attempts {
@@ -49,7 +49,7 @@ func TestTheEndIsShortAndCountsExactly(t *testing.T) {
 			r := &receiver{block: make(chan struct{})}
 			url := map[string]func(*testing.T) string{"http": r.serveHTTP, "grpc": r.serveGRPC}[over](t)
 			t.Cleanup(func() { close(r.block) }) // before its server ends
-			b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.Queue = url, nil, 2000 })
+			b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.Queue = url, nil, 2000 })
 			const attempts = 10_000
 			for i := range attempts {
 				b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
@@ -70,7 +70,7 @@ func TestTheEndIsShortAndCountsExactly(t *testing.T) {
 // TestTheLastSpansAreExported: Shutdown waits for what ended just before.
 func TestTheLastSpansAreExported(t *testing.T) {
 	r := &receiver{}
-	b := setup(t, func(o *Options) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
+	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveHTTP(t), nil })
 	for i := range 1000 {
 		b.deliver([]broker.Message{message(fmt.Sprint("m", i), 0, nil)}, host.Result{}, model.Committed)
 	}
@@ -87,7 +87,7 @@ func TestWhatACollectorRejectsIsCounted(t *testing.T) {
 	for _, over := range []string{"http", "grpc"} {
 		r := &receiver{reject: 2}
 		url := map[string]func(*testing.T) string{"http": r.serveHTTP, "grpc": r.serveGRPC}[over](t)
-		b := setup(t, func(o *Options) { o.OTLP, o.Exporter = url, nil })
+		b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = url, nil })
 		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 		if err := b.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func TestTheFirstWarningHasTheAdvice(t *testing.T) {
 	for _, c := range []struct{ said, there, want string }{
 		{"http", "grpc", "use grpc://"}, {"grpc", "http", "use http://"}, {"http", "redis", "is not a collector"},
 	} {
-		b := setup(t, func(o *Options) { o.OTLP, o.Exporter, o.SpansOnly = c.said+"://"+at[c.there], nil, true })
+		b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter, o.SpansOnly = c.said+"://"+at[c.there], nil, true })
 		b.deliver([]broker.Message{message("m", 0, nil)}, host.Result{}, model.Committed)
 		if err := b.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)

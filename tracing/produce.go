@@ -10,9 +10,9 @@ import (
 	"parley/internal/model"
 )
 
-// Production traces a send from outside a handler.
-type Production struct {
-	t       *Telemetry
+// production traces a send from outside a handler.
+type production struct {
+	t       *Pipeline
 	to      peer
 	message string
 	count   int // of messages
@@ -29,18 +29,13 @@ type Production struct {
 	err     error
 }
 
-// Produce injects into m, which is about to be sent to the queue or conversation to, the context of a new PRODUCER span,
-// which End emits. A context that m already carries becomes the span's parent. Without an exporter m is unchanged.
-func (t *Telemetry) Produce(to string, m *broker.Outgoing) *Production {
-	return t.produce(context.Background(), to, m)
-}
-
-// produce is Produce with the span and baggage of ctx as the parent of a message that carries none.
-func (t *Telemetry) produce(ctx context.Context, to string, m *broker.Outgoing) *Production {
+// produce injects into m, which is about to be sent to the queue or conversation to, the context of a new PRODUCER span, which End emits.
+// The parent is the context that m carries, or else the span and baggage of ctx. Without an exporter m is unchanged.
+func (t *Pipeline) produce(ctx context.Context, to string, m *broker.Outgoing) *production {
 	if !t.traces {
 		return nil
 	}
-	p := &Production{t: t, to: peer{destination: to}, message: m.MessageID, ids: randomIDs(), start: time.Now()}
+	p := &production{t: t, to: peer{destination: to}, message: m.MessageID, ids: randomIDs(), start: time.Now()}
 	c := carriedBy(m.Properties)
 	if c.parent == "" {
 		if c = carriedByContext(ctx); c.parent == "" {
@@ -67,7 +62,7 @@ func (t *Telemetry) produce(ctx context.Context, to string, m *broker.Outgoing) 
 }
 
 // add gives m the context of p too.
-func (p *Production) add(m *broker.Outgoing) {
+func (p *production) add(m *broker.Outgoing) {
 	p.count++
 	p.size += len(m.Body)
 	if sc := p.context(); sc.IsValid() { // a no-op TracerProvider gives a root no ids
@@ -76,10 +71,10 @@ func (p *Production) add(m *broker.Outgoing) {
 }
 
 // free implements ended. It does nothing, because the sender may still use p.
-func (p *Production) free() {}
+func (p *production) free() {}
 
 // context returns the span's context.
-func (p *Production) context() trace.SpanContext {
+func (p *production) context() trace.SpanContext {
 	if p.live != nil {
 		return p.live.SpanContext().WithTraceState(p.state)
 	}
@@ -87,12 +82,12 @@ func (p *Production) context() trace.SpanContext {
 }
 
 // ambient returns the trace context that the parent process passed in OpenTelemetry's environment variables.
-func (t *Telemetry) ambient() carried {
+func (t *Pipeline) ambient() carried {
 	return carried{t.env.value("TRACEPARENT"), t.env.value("TRACESTATE"), t.env.value("BAGGAGE")}
 }
 
-// End emits the span with the send's receipt r or its error err. It does nothing on a nil Production.
-func (p *Production) End(r model.Receipt, err error) {
+// End emits the span with the send's receipt r or its error err. It does nothing on a nil production.
+func (p *production) End(r model.Receipt, err error) {
 	if p == nil || !p.context().IsSampled() {
 		return
 	}
@@ -101,7 +96,7 @@ func (p *Production) End(r model.Receipt, err error) {
 }
 
 // messageID returns the message's id, or "" for a batch.
-func (p *Production) messageID() string {
+func (p *production) messageID() string {
 	switch {
 	case p.count > 1:
 		return ""
@@ -112,7 +107,7 @@ func (p *Production) messageID() string {
 }
 
 // emit makes the span.
-func (p *Production) emit() {
+func (p *production) emit() {
 	s := &span{
 		t: p.t, live: p.live, name: clean(p.to.spanName("send")), kind: trace.SpanKindProducer, context: p.context(), parent: p.parent, start: p.start, end: p.end,
 		attributes: append(p.to.attributes("send", "send", p.messageID()), attr.BodySize.Int(p.size)),

@@ -25,14 +25,14 @@ var (
 )
 
 // startLive starts a span of Options.TracerProvider. An invalid parent makes it a root.
-func (t *Telemetry) startLive(parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time, more ...trace.SpanStartOption) trace.Span {
+func (t *Pipeline) startLive(parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time, more ...trace.SpanStartOption) trace.Span {
 	ctx := trace.ContextWithSpanContext(context.Background(), parent)
 	_, live := t.tracer.Start(ctx, clean(name), append(more, trace.WithSpanKind(kind), trace.WithTimestamp(at))...)
 	return live
 }
 
 // startLiveIn is startLive for a span that a library in a guest has made.
-func (t *Telemetry) startLiveIn(library instrumentation.Scope, parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time) trace.Span {
+func (t *Pipeline) startLiveIn(library instrumentation.Scope, parent trace.SpanContext, name string, kind trace.SpanKind, at time.Time) trace.Span {
 	tracer := t.tracer
 	if library.Name != "" && t.libraries.label("", library.Name+" "+library.Version) != otherReason { // a provider keeps each tracer for ever
 		tracer = t.opt.TracerProvider.Tracer(library.Name, trace.WithInstrumentationVersion(library.Version))

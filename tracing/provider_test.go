@@ -48,7 +48,7 @@ func relay(ctx context.Context, b *bundle, handler func(context.Context)) broker
 func TestACallersTracerProviderGetsOneConnectedTrace(t *testing.T) {
 	kept := tracetest.NewInMemoryExporter()
 	provider := sdktrace.NewTracerProvider(sdktrace.WithSyncer(kept))
-	b := setup(t, func(o *Options) { o.TracerProvider = provider })
+	b := setup(t, func(o *PipelineOptions) { o.TracerProvider = provider })
 	b.kept = kept
 	bag, _ := baggage.Parse("tenant=a")
 	ctx, request := provider.Tracer("app").Start(baggage.ContextWithBaggage(t.Context(), bag), "request")
@@ -77,14 +77,14 @@ func TestACallersTracerProviderGetsOneConnectedTrace(t *testing.T) {
 
 func TestACallersSamplerDecides(t *testing.T) {
 	kept := tracetest.NewInMemoryExporter()
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.TracerProvider = sdktrace.NewTracerProvider(sdktrace.WithSyncer(kept), sdktrace.WithSampler(sdktrace.NeverSample()))
 	})
 	b.kept = kept
 	if next := relay(t.Context(), b, func(context.Context) {}); len(b.spans()) > 0 || extract(next.Properties).IsSampled() {
 		t.Errorf("spans %v, staged properties %v", names(b.spans()), next.Properties)
 	}
-	b = setup(t, func(o *Options) { o.TracerProvider = noop.NewTracerProvider() })
+	b = setup(t, func(o *PipelineOptions) { o.TracerProvider = noop.NewTracerProvider() })
 	if next := relay(t.Context(), b, func(context.Context) {}); next.Properties != nil {
 		t.Errorf("a no-op provider wrote %v", next.Properties)
 	}
@@ -101,7 +101,7 @@ func TestHandlersSeeTheSpanOfParleysOwnExporter(t *testing.T) {
 
 func TestACallersMeterProviderGetsCountersHistogramsAndGauges(t *testing.T) {
 	reader := sdkmetric.NewManualReader()
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Exporter, o.MeterProvider = nil, sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
 	})
 	collect := func() map[string]metricdata.Aggregation {
@@ -146,11 +146,11 @@ func (k *keptRecords) Export(_ context.Context, records []sdklog.Record) error {
 
 func TestACallersLoggerProviderGetsRecords(t *testing.T) {
 	kept := &keptRecords{}
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.LoggerProvider = sdklog.NewLoggerProvider(sdklog.WithProcessor(sdklog.NewSimpleProcessor(kept)))
 	})
 	h := NewLogHandler()
-	h.Use(b.Telemetry)
+	h.Use(b.Pipeline)
 	slog.New(h).Info("hello")
 	if !slices.Equal(kept.bodies, []string{"hello"}) {
 		t.Errorf("got %q", kept.bodies)
@@ -165,9 +165,9 @@ func TestSetupReplacesTheGlobalErrorHandlerOnlyOnRequest(t *testing.T) {
 	own := &countedErrors{}
 	otel.SetErrorHandler(own)
 	if setup(t, nil); otel.GetErrorHandler() != otel.ErrorHandler(own) {
-		t.Error("Setup replaced the program's handler")
+		t.Error("NewPipeline replaced the program's handler")
 	}
-	b := setup(t, func(o *Options) { o.GlobalErrorHandler = true })
+	b := setup(t, func(o *PipelineOptions) { o.GlobalErrorHandler = true })
 	if otel.Handle(context.Canceled); b.log.count("context canceled") != 1 {
 		t.Errorf("log: %s", b.log)
 	}

@@ -10,7 +10,7 @@ import (
 
 // job is something for the goroutine that makes spans.
 type job struct {
-	of      ended         // an attempt, a Production or a request
+	of      ended         // an attempt, a production or a request
 	flushed chan struct{} // closed when everything before has been exported
 }
 
@@ -22,7 +22,7 @@ type ended interface {
 }
 
 // queue records the step of an operation and enqueues it for span creation. It never blocks.
-func (t *Telemetry) queue(of ended) {
+func (t *Pipeline) queue(of ended) {
 	r, bytes := of.rank(), 0
 	if s, ok := of.(stepper); ok { // here, so that parley trace does not depend on the collector
 		t.note(s, r)
@@ -51,7 +51,7 @@ func (at *attempt) retainedBytes() int {
 }
 
 // drop counts an operation whose spans are dropped.
-func (t *Telemetry) drop(j job) {
+func (t *Pipeline) drop(j job) {
 	if j.flushed != nil { // after Shutdown
 		close(j.flushed)
 		return
@@ -61,7 +61,7 @@ func (t *Telemetry) drop(j job) {
 	j.of.free()
 }
 
-func (t *Telemetry) do(j job) {
+func (t *Pipeline) do(j job) {
 	switch {
 	case j.flushed != nil:
 		t.pipe.items <- piped[finishedSpan]{flushed: j.flushed}

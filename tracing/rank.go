@@ -57,7 +57,7 @@ func (ts *taskSpans) rank() (highest rank) {
 	return highest
 }
 
-func (p *Production) rank() rank {
+func (p *production) rank() rank {
 	if p.err != nil {
 		return rankFailed
 	}

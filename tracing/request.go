@@ -14,7 +14,7 @@ import (
 
 // request is an HTTP request that this process serves.
 type request struct {
-	t *Telemetry
+	t *Pipeline
 	requestKey
 	parent, context trace.SpanContext
 	live            trace.Span // of Options.TracerProvider; nil without one
@@ -29,7 +29,7 @@ type requestKey struct {
 
 // ObserveRequest starts measuring r, which matched the pattern route, and returns the function that takes its status. With tracing on, it sets
 // r's traceparent header to the SERVER span, so that the messages that r sends become its children.
-func (t *Telemetry) ObserveRequest(r *http.Request, route string) (end func(status int)) {
+func (t *Pipeline) ObserveRequest(r *http.Request, route string) (end func(status int)) {
 	if t.Observer() == nil {
 		return func(int) {}
 	}
@@ -47,7 +47,7 @@ func (t *Telemetry) ObserveRequest(r *http.Request, route string) (end func(stat
 }
 
 // ObserveRejectedWebhook counts an incoming delivery that got an error. webhook is "" if the host has none with the requested name.
-func (t *Telemetry) ObserveRejectedWebhook(webhook, reason string) {
+func (t *Pipeline) ObserveRejectedWebhook(webhook, reason string) {
 	if t.Observer() != nil && t.metrics != nil {
 		t.metrics.webhooks.of(present(attr.Webhook.String(webhook), attr.Reason.String(reason))...).Add(1)
 	}

@@ -17,7 +17,7 @@ import (
 var processStart = time.Now()
 
 // observeProcess registers the metrics of the process. Prometheus's collector reads them on each system, and the instruments take them to OTLP too.
-func (t *Telemetry) observeProcess(meter metric.Meter) error {
+func (t *Pipeline) observeProcess(meter metric.Meter) error {
 	k, registry := &maker{Meter: meter}, prometheus.NewRegistry()
 	memory := k.bytes(metricNames.ProcessMemory, "Resident memory of the host, with that of its plugins")
 	uptime := k.seconds(metricNames.ProcessUptime, "Time since the host started")
@@ -41,7 +41,7 @@ func (t *Telemetry) observeProcess(meter metric.Meter) error {
 }
 
 // WatchPools exports the host's database connections as metrics.
-func (t *Telemetry) WatchPools(pools func() []host.PoolInfo) {
+func (t *Pipeline) WatchPools(pools func() []host.PoolInfo) {
 	if t.metrics != nil {
 		t.metrics.pools.Store(&pools)
 	}

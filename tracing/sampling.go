@@ -72,7 +72,7 @@ func (at *attempt) isPassedOn(own trace.SpanContext) bool {
 }
 
 // rootFlags returns the flags of the new trace id, which inherits the decision of predecessor if that is valid.
-func (t *Telemetry) rootFlags(id trace.TraceID, predecessor trace.SpanContext) trace.TraceFlags {
+func (t *Pipeline) rootFlags(id trace.TraceID, predecessor trace.SpanContext) trace.TraceFlags {
 	if predecessor.IsValid() {
 		id = predecessor.TraceID()
 	}

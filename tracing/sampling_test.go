@@ -20,11 +20,11 @@ import (
 // atRatio returns the two ways to sample that share of traces: Parley's own, and that of a program's TracerProvider.
 func atRatio(t *testing.T, ratio float64) map[string]*bundle {
 	kept := tracetest.NewInMemoryExporter()
-	provider := setup(t, func(o *Options) {
+	provider := setup(t, func(o *PipelineOptions) {
 		o.TracerProvider = sdktrace.NewTracerProvider(sdktrace.WithSyncer(kept), sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.TraceIDRatioBased(ratio))))
 	})
 	provider.kept = kept
-	return map[string]*bundle{"own": setup(t, func(o *Options) { o.Ratio = ratio }), "provider": provider}
+	return map[string]*bundle{"own": setup(t, func(o *PipelineOptions) { o.Ratio = ratio }), "provider": provider}
 }
 
 func sentBy(traceparent string) map[string]string { return map[string]string{Traceparent: traceparent} }
@@ -101,7 +101,7 @@ func TestAFailureIsExportedWholeAtAnyRatio(t *testing.T) {
 
 func TestOnlyAlwaysOffExportsNoFailure(t *testing.T) {
 	for sampler, want := range map[string]bool{"always_off": false, "parentbased_always_off": false, "traceidratio": true} {
-		b := setup(t, func(o *Options) {
+		b := setup(t, func(o *PipelineOptions) {
 			o.Getenv = func(name string) string {
 				return map[string]string{"OTEL_TRACES_SAMPLER": sampler, "OTEL_TRACES_SAMPLER_ARG": "0"}[name]
 			}
@@ -126,7 +126,7 @@ func TestFailuresAreLimitedForEachQueue(t *testing.T) {
 		t.Errorf("admitted %v, with %d buckets left", got, len(limit.fullAt))
 	}
 
-	b := setup(t, func(o *Options) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
 	for b.failureLimit.admits("orders", time.Now().Add(time.Hour)) {
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(model.ReasonTrap, "x"), model.DeadLettered)
@@ -197,7 +197,7 @@ func TestEachAttemptAtAMessageThatFailsIsExportedAtAnyRatio(t *testing.T) {
 }
 
 func TestAFloodOfRetriesHidesNoEndingAndRaisesNoAlert(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Ratio, o.Prometheus = -1, "127.0.0.1:0" })
 	for b.retryLimit.admits("orders", time.Now().Add(time.Hour)) {
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, failed(model.ReasonTrap, "x"), model.RolledBack)

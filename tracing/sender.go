@@ -11,7 +11,7 @@ import (
 
 // Sender wraps s to emit a PRODUCER span for each call and inject its context into the messages. Messages that already carry a context get a child span
 // of that context, one per distinct context. It also counts the messages. Without any telemetry it returns s.
-func (t *Telemetry) Sender(s model.Sender) model.Sender {
+func (t *Pipeline) Sender(s model.Sender) model.Sender {
 	if t.Observer() == nil {
 		return s
 	}
@@ -20,7 +20,7 @@ func (t *Telemetry) Sender(s model.Sender) model.Sender {
 
 type tracedSender struct {
 	model.Sender
-	t *Telemetry
+	t *Pipeline
 }
 
 // Send implements model.Sender.
@@ -59,12 +59,12 @@ func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []br
 
 // production is one span of a Send call, with the first message that it covers.
 type production struct {
-	*Production
+	*production
 	first int
 }
 
 // Dialogs returns d with a PRODUCER span for each message that is sent on a conversation. Without any telemetry it is d itself.
-func (t *Telemetry) Dialogs(d model.Dialogs) model.Dialogs {
+func (t *Pipeline) Dialogs(d model.Dialogs) model.Dialogs {
 	if t.Observer() == nil {
 		return d
 	}
@@ -73,7 +73,7 @@ func (t *Telemetry) Dialogs(d model.Dialogs) model.Dialogs {
 
 type tracedDialogs struct {
 	model.Dialogs
-	t *Telemetry
+	t *Pipeline
 }
 
 // SendOn implements model.Dialogs.

@@ -16,7 +16,7 @@ type service struct {
 }
 
 // NameServices gives the plugins of these queues, or of these results of Options.GroupOf, their own service.name, in spans and log records. It replaces the names of an earlier call.
-func (t *Telemetry) NameServices(byQueue map[string]string) {
+func (t *Pipeline) NameServices(byQueue map[string]string) {
 	if t.res == nil {
 		return
 	}
@@ -35,7 +35,7 @@ func (t *Telemetry) NameServices(byQueue map[string]string) {
 }
 
 // serviceOf returns the service of the plugin on queue. Its fields are nil if that has no name of its own.
-func (t *Telemetry) serviceOf(queue string) service {
+func (t *Pipeline) serviceOf(queue string) service {
 	services := t.services.Load()
 	if services == nil || len(*services) == 0 {
 		return service{}

@@ -23,10 +23,10 @@ import (
 // scope is the instrumentation scope of the spans and metrics.
 const scope = "parley"
 
-// Telemetry exports spans and metrics. It is a host.Observer. All methods are safe for concurrent use; those of a
-// Telemetry that exports nothing do nothing.
-type Telemetry struct {
-	opt      Options
+// Pipeline exports the spans and metrics of a host; a program uses [Telemetry] instead. It is a host.Observer. All methods are safe for concurrent use; those of a
+// Pipeline that exports nothing do nothing.
+type Pipeline struct {
+	opt      PipelineOptions
 	env      environment
 	traces   bool               // spans are enabled
 	res      *resource.Resource // the OpenTelemetry resource of this process
@@ -48,7 +48,7 @@ type Telemetry struct {
 	tracer    trace.Tracer // of Options.TracerProvider; nil without one
 	callbacks []metric.Registration
 
-	exporter    sdktrace.SpanExporter // of Options; nil if it is not used
+	exporter    sdktrace.SpanExporter // of PipelineOptions; nil if it is not used
 	otlp        otlptrace.Client      // nil without a collector
 	direct      *directExport         // nil unless spans go only to OTLP
 	exportLimit time.Duration
@@ -94,11 +94,10 @@ type meterProvider interface {
 	Shutdown(context.Context) error
 }
 
-// Setup starts the exporters that o configures, or returns ErrEndpoint. If the metrics address is in use, it only logs
-// a warning: a host works without that endpoint.
-func Setup(ctx context.Context, o Options) (*Telemetry, error) {
+// NewPipeline is Setup for a host.
+func NewPipeline(ctx context.Context, o PipelineOptions) (*Pipeline, error) {
 	o = o.withDefaults()
-	t := &Telemetry{opt: o, trouble: trouble{log: o.Log}, env: environment{o.Getenv, o.Log}}
+	t := &Pipeline{opt: o, trouble: trouble{log: o.Log}, env: environment{o.Getenv, o.Log}}
 	var otlp *endpoint
 	if o.OTLP != "" {
 		var err error
@@ -132,8 +131,8 @@ func Setup(ctx context.Context, o Options) (*Telemetry, error) {
 	return t, nil
 }
 
-// resource builds the OpenTelemetry resource from Options, overridden by OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES.
-func (t *Telemetry) resource(ctx context.Context) *resource.Resource {
+// resource builds the OpenTelemetry resource from PipelineOptions, overridden by OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES.
+func (t *Pipeline) resource(ctx context.Context) *resource.Resource {
 	own := resource.NewSchemaless(append(present(attr.ServiceInstance.String(clean(t.opt.Instance))), attr.ServiceName.String(clean(t.opt.Service)),
 		attr.ServiceNamespace.String(clean(t.opt.Namespace)), attr.ServiceVersion.String(clean(t.opt.Version)))...)
 	if t.env.get == nil {
@@ -151,7 +150,7 @@ func (t *Telemetry) resource(ctx context.Context) *resource.Resource {
 }
 
 // Observer returns t for host.Config, or nil when nothing is exported, so that the host skips tracing altogether.
-func (t *Telemetry) Observer() host.Observer {
+func (t *Pipeline) Observer() host.Observer {
 	if !t.traces && t.metrics == nil {
 		return nil
 	}
@@ -159,12 +158,12 @@ func (t *Telemetry) Observer() host.Observer {
 }
 
 // MetricsAddr returns the address that the metrics endpoint listens on, "" without one.
-func (t *Telemetry) MetricsAddr() string { return t.pageAddr }
+func (t *Pipeline) MetricsAddr() string { return t.pageAddr }
 
 // Dropped returns how many attempts were dropped because the queue was full, and how many spans could not be exported.
-func (t *Telemetry) Dropped() (noRoom, notExported int64) { return t.full.Load(), t.failed.Load() }
+func (t *Pipeline) Dropped() (noRoom, notExported int64) { return t.full.Load(), t.failed.Load() }
 
-func (t *Telemetry) setupSpans(ctx context.Context, e *endpoint) error {
+func (t *Pipeline) setupSpans(ctx context.Context, e *endpoint) error {
 	if provider := t.opt.TracerProvider; provider != nil {
 		t.tracer = provider.Tracer(scope)
 	} else if e != nil {
@@ -223,10 +222,10 @@ func limitOf(ratio float64) uint64 {
 
 // keeps decides whether a new trace is kept, from its id alone as OpenTelemetry's own ratio sampler does, so that every
 // host decides the same.
-func (t *Telemetry) keeps(id trace.TraceID) bool { return binary.BigEndian.Uint64(id[8:])>>1 < t.limit }
+func (t *Pipeline) keeps(id trace.TraceID) bool { return binary.BigEndian.Uint64(id[8:])>>1 < t.limit }
 
 // flags returns the trace flags, that is the sampled bit, for a span in trace id. parent is invalid for a root.
-func (t *Telemetry) flags(id trace.TraceID, parent trace.SpanContext) trace.TraceFlags {
+func (t *Pipeline) flags(id trace.TraceID, parent trace.SpanContext) trace.TraceFlags {
 	if parent.IsValid() && t.follow {
 		return parent.TraceFlags()
 	}
@@ -235,7 +234,7 @@ func (t *Telemetry) flags(id trace.TraceID, parent trace.SpanContext) trace.Trac
 
 // Flush returns when everything that ended before has been exported, or ctx has ended. If the collector is still unavailable after the export
 // timeout, it returns an error, and the spans keep waiting.
-func (t *Telemetry) Flush(ctx context.Context) error {
+func (t *Pipeline) Flush(ctx context.Context) error {
 	if t.jobs == nil {
 		return nil
 	}
@@ -256,8 +255,8 @@ func (t *Telemetry) Flush(ctx context.Context) error {
 }
 
 // Shutdown flushes finished spans and releases all resources. It returns soon after ctx ends, dropping what is left, and logs how much was
-// dropped since Setup.
-func (t *Telemetry) Shutdown(ctx context.Context) error {
+// dropped since NewPipeline.
+func (t *Pipeline) Shutdown(ctx context.Context) error {
 	var spans, meters, records error
 	t.once.Do(func() {
 		if t.abandon != nil {
@@ -290,7 +289,7 @@ func (t *Telemetry) Shutdown(ctx context.Context) error {
 }
 
 // endSpans flushes the queued spans until ctx ends.
-func (t *Telemetry) endSpans(ctx context.Context) error {
+func (t *Pipeline) endSpans(ctx context.Context) error {
 	t.jobs.close()
 	if t.steps != nil { // first, because a slow collector may use up the time
 		t.endSteps(ctx)

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 	logscollector "go.opentelemetry.io/proto/otlp/collector/logs/v1"
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
@@ -53,23 +52,23 @@ func (l *lines) String() string {
 	return l.buf.String()
 }
 
-// bundle is a Telemetry that keeps its spans in memory.
+// bundle is a Pipeline that keeps its spans in memory.
 type bundle struct {
-	*Telemetry
+	*Pipeline
 	t    *testing.T
 	kept *tracetest.InMemoryExporter
 	log  *lines
 }
 
-func setup(t *testing.T, edit func(*Options)) *bundle {
+func setup(t *testing.T, edit func(*PipelineOptions)) *bundle {
 	t.Helper()
 	b := &bundle{t: t, kept: tracetest.NewInMemoryExporter(), log: &lines{}}
-	o := Options{Namespace: "shop", Exporter: b.kept, Log: slog.New(slog.NewTextHandler(b.log, nil))}
+	o := PipelineOptions{Namespace: "shop", Exporter: b.kept, Log: slog.New(slog.NewTextHandler(b.log, nil))}
 	if edit != nil {
 		edit(&o)
 	}
 	var err error
-	if b.Telemetry, err = Setup(t.Context(), o); err != nil {
+	if b.Pipeline, err = NewPipeline(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -285,4 +284,6 @@ func (r *receiver) serveGRPC(t *testing.T) string {
 	return "grpc://" + l.Addr().String()
 }
 
-var _ sdktrace.SpanExporter = (*TreePrinter)(nil)
+func (t *Pipeline) Produce(to string, m *broker.Outgoing) *production {
+	return t.produce(context.Background(), to, m)
+}

@@ -17,7 +17,7 @@ import (
 type span struct {
 	sdktrace.ReadOnlySpan // nil; embedded only for the interface's unexported method, which is never called
 
-	t          *Telemetry
+	t          *Pipeline
 	res        *resource.Resource // nil: that of t
 	live       trace.Span         // the same span in Options.TracerProvider; nil without one
 	name       string

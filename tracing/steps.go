@@ -22,7 +22,7 @@ const (
 )
 
 // setupSteps starts the pipe that stores trail steps.
-func (t *Telemetry) setupSteps() {
+func (t *Pipeline) setupSteps() {
 	if t.opt.Keep == nil {
 		return
 	}
@@ -40,7 +40,7 @@ func (t *Telemetry) setupSteps() {
 }
 
 // keep stores steps. A failure only leaves a gap in parley trace.
-func (t *Telemetry) keep(steps []broker.Step, _ int) {
+func (t *Pipeline) keep(steps []broker.Step, _ int) {
 	ctx, cancel := context.WithTimeout(t.life, keepLimit)
 	defer cancel()
 	if err := t.opt.Keep(ctx, steps); err != nil {
@@ -49,7 +49,7 @@ func (t *Telemetry) keep(steps []broker.Step, _ int) {
 }
 
 // note queues a trail step.
-func (t *Telemetry) note(of stepper, r rank) {
+func (t *Pipeline) note(of stepper, r rank) {
 	if t.steps == nil {
 		return
 	}
@@ -89,7 +89,7 @@ func (at *attempt) isPlainCommit() bool {
 type stepper interface{ step() broker.Step }
 
 // endSteps flushes the queued steps.
-func (t *Telemetry) endSteps(ctx context.Context) {
+func (t *Pipeline) endSteps(ctx context.Context) {
 	t.waitingSteps.close()
 	select {
 	case <-t.steps.ended:
@@ -177,7 +177,7 @@ func (at *attempt) addOwnOutcomes(s *broker.Step) {
 }
 
 // step implements stepper.
-func (p *Production) step() broker.Step {
+func (p *production) step() broker.Step {
 	s := broker.Step{Kind: model.StepSend, At: p.end, Took: p.end.Sub(p.start), Queue: p.to.address(), MessageID: p.messageID(), Number: p.receipt.SequenceNumber}
 	s.Conversation, s.Service = p.to.conversation, p.to.service()
 	s.TraceID, s.SpanID = namesOf(p.context())
@@ -196,7 +196,7 @@ func namesOf(sc trace.SpanContext) (traceID, spanID string) {
 }
 
 // Failures returns t for host.Config, or nil when no steps are kept.
-func (t *Telemetry) Failures() host.Failures {
+func (t *Pipeline) Failures() host.Failures {
 	if t.steps == nil {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (t *Telemetry) Failures() host.Failures {
 }
 
 // Failed implements host.Failures: it keeps the step of an attempt that nothing observed.
-func (t *Telemetry) Failed(a *host.Attempt, s *model.Settlement, settled host.Settled) {
+func (t *Pipeline) Failed(a *host.Attempt, s *model.Settlement, settled host.Settled) {
 	at := &attempt{t: t, queue: a.Queue, plugin: a.Plugin, digest: a.Digest, reader: a.Reader, number: a.Number, settled: settled, start: a.Start}
 	at.lead = leadOf(a.Unit.Messages)
 	at.wait, at.hasWait = a.Unit.WaitUntil(a.Start)
@@ -219,6 +219,6 @@ func (t *Telemetry) Failed(a *host.Attempt, s *model.Settlement, settled host.Se
 }
 
 // Recovered is Failed for a commit that ends a retry, or dead-letters, retries or defers a message. The host calls it if its Failures has it.
-func (t *Telemetry) Recovered(a *host.Attempt, s *model.Settlement, settled host.Settled) {
+func (t *Pipeline) Recovered(a *host.Attempt, s *model.Settlement, settled host.Settled) {
 	t.Failed(a, s, settled)
 }

@@ -15,7 +15,7 @@ import (
 // untraced follows an attempt that gets no span, as nearly all do at a low sampling ratio. It holds only what metrics need, and is upgraded to a
 // full attempt if its context is requested or it does not commit.
 type untraced struct {
-	t       *Telemetry
+	t       *Pipeline
 	told    host.Attempt
 	ended   time.Time // of the handler; zero without metrics
 	fuel    uint64
@@ -29,7 +29,7 @@ var spareUntraced = sync.Pool{New: func() any { return new(untraced) }}
 
 // unsampled is a fast check that a gets no span: spans are off, or a is the first attempt at a single message without trace context and its trace is not
 // sampled.
-func (t *Telemetry) unsampled(a *host.Attempt) bool {
+func (t *Pipeline) unsampled(a *host.Attempt) bool {
 	if !t.traces {
 		return true
 	}

@@ -20,7 +20,7 @@ func unasked(b *bundle, id string, c model.Consequence, effects ...model.Effect)
 
 func TestAnUnsampledAttemptIsCountedAndPassesItsContextOn(t *testing.T) {
 	var steps []broker.Step
-	b := setup(t, func(o *Options) {
+	b := setup(t, func(o *PipelineOptions) {
 		o.Ratio, o.Prometheus = -1, "127.0.0.1:0"
 		o.Keep = func(_ context.Context, some []broker.Step) error {
 			steps = append(steps, some...)
@@ -43,7 +43,7 @@ func TestAnUnsampledAttemptIsCountedAndPassesItsContextOn(t *testing.T) {
 }
 
 func TestExactlyTheTracesThatAreKeptHaveSpans(t *testing.T) {
-	b, want := setup(t, func(o *Options) { o.Ratio = 0.25 }), 0
+	b, want := setup(t, func(o *PipelineOptions) { o.Ratio = 0.25 }), 0
 	for i := range 400 {
 		m := message(fmt.Sprint("m", i), 0, nil)
 		unasked(b, m.MessageID, model.Committed)

@@ -160,7 +160,7 @@ func TestAllAttemptsInOneTrace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var own []trace.SpanContext
 			for n := range 3 {
-				b := setup(t, func(o *Options) { o.OneTrace = true })
+				b := setup(t, func(o *PipelineOptions) { o.OneTrace = true })
 				m := message("m1", n, props)
 				m.Resubmitted = 5
 				tp, _ := b.deliver([]broker.Message{m}, host.Result{}, model.Committed)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestAWorkflowCountsEachStepAndEndsOnce(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	began := time.Now().Add(-2 * time.Hour)
 	charge := &workflow.Report{Kind: "step", Step: "charge", Began: began}
 	declined := failed(model.ReasonHandlerError, "declined")
@@ -30,7 +30,7 @@ func TestAWorkflowCountsEachStepAndEndsOnce(t *testing.T) {
 }
 
 func TestACrashCountsAsAFailedStepUnlessItIsUncertain(t *testing.T) {
-	b := setup(t, func(o *Options) { o.Prometheus = "127.0.0.1:0" })
+	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	m := broker.Message{Journal: &broker.JournalHead{Step: broker.WorkflowStep{Kind: "step", Name: "charge"}}}
 	for _, uncertain := range []bool{false, false, true} {
 		b.Died(&model.DeadAttempt{Queue: "q", Message: m, Uncertain: uncertain, Consequence: model.RolledBack})

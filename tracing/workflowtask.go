@@ -16,7 +16,7 @@ import (
 
 // Advancing implements client.Telemetry. A worker runs many steps in one attempt, so each gets a child span of the attempt's, from the host that stores
 // it.
-func (t *Telemetry) Advancing(path string, d model.Delivery, round *workflow.Round) (stored func()) {
+func (t *Pipeline) Advancing(path string, d model.Delivery, round *workflow.Round) (stored func()) {
 	if t.Observer() == nil {
 		return func() {}
 	}

@@ -14,8 +14,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/bench/measure"
-	"parley/client"
 	"parley/internal/server/httpapi"
+	"parley/internal/testkit/clienttest"
 )
 
 // Names of the workloads that enqueue over HTTP.
@@ -124,7 +124,7 @@ func openParleyAPI(keyed bool) func(context.Context, string) (measure.Side, erro
 
 // serveAPI starts the HTTP API, and returns a token for the source queue.
 func serveAPI(ctx context.Context, p *parley, listener *httpapi.Listener, role api.Role) (string, error) {
-	operator := admin.New(client.New(p.broker, client.Options{}))
+	operator := admin.New(clienttest.Of(p.broker))
 	token, err := operator.CreateToken(ctx, api.CreateTokenRequest{Name: "bench", Role: role, Scopes: []string{parleySource}})
 	if err != nil {
 		return "", err

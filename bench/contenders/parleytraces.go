@@ -43,7 +43,7 @@ type parleyTraced struct {
 	ratio     float64
 	pause     time.Duration // of the collector before it answers
 	isCompact bool
-	telemetry *tracing.Telemetry
+	telemetry *tracing.Pipeline
 	collector *httptest.Server
 	requests  atomic.Int64
 }
@@ -62,7 +62,7 @@ func (d *parleyTraced) Prepare(ctx context.Context, n int) error {
 		room = n
 	}
 	var err error
-	d.telemetry, err = tracing.Setup(ctx, tracing.Options{
+	d.telemetry, err = tracing.NewPipeline(ctx, tracing.PipelineOptions{
 		OTLP: d.collector.URL, Ratio: d.ratio, Queue: room, SpansOnly: true, CompactSpans: d.isCompact, Keep: d.broker.KeepSteps, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"path/filepath"
 	"time"
 
@@ -166,4 +167,23 @@ func setDuration(to *time.Duration, stated *Duration) {
 	if stated != nil {
 		*to = time.Duration(*stated)
 	}
+}
+
+// DefinitionStore has the definitions of a namespace.
+type DefinitionStore interface {
+	// Defined returns them all.
+	Defined(ctx context.Context) (broker.Definitions, error)
+}
+
+// Resolve returns the entities of f, with the defaults that suit the namespace, and checks what they refer to.
+func (f *File) Resolve(ctx context.Context, store DefinitionStore) (broker.Definitions, error) {
+	known, err := store.Defined(ctx)
+	if err != nil {
+		return broker.Definitions{}, err
+	}
+	defs, err := f.Definitions(known.HasService)
+	if err != nil {
+		return defs, err
+	}
+	return defs, f.CheckUses(&defs, &known)
 }

@@ -13,6 +13,7 @@ import (
 	"parley/admin"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/httpapi"
 )
@@ -58,11 +59,12 @@ func (s *Server) newAPI(ctx context.Context) error {
 	}
 	a := &s.opt.Config.Host.API
 	opt := httpapi.Options{
-		Admin: admin.New(s.client).WithHistory(s.databases...), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
+		Admin: admin.New(s.client), Webhooks: webhooks, Observer: s.telemetry, Logger: s.log, IdempotencyWindow: time.Duration(stated(a.IdempotencyWindow)),
 		LogStorage: s.logStorage(), PluginWebhook: s.findPluginWebhook,
 		Limits: httpapi.Limits{MaxBody: int64(stated(a.MaxBody)), MaxRequests: stated(a.MaxRequests), MaxStreams: stated(a.MaxStreams)},
 	}
-	opt.Admin.LoadForTest = s.newTestRuns().load
+	inadmin.Of(opt.Admin).UseDatabases(s.databases...)
+	inadmin.Of(opt.Admin).UseTestLoader(s.newTestRuns().load)
 	if err := s.mountConsole(&opt); err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"parley/admin"
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
@@ -121,7 +120,7 @@ func (s *Server) apply(ctx context.Context) error {
 // applyFile applies f and logs what that changed, because other hosts may run with other settings. It keeps what a higher revision or a newer copy of
 // the file has set, so that a host with an old file can restart in the middle of a rollout. Only a reload that changes definitions goes back.
 func (s *Server) applyFile(ctx context.Context, f *config.File, diff *configDiff) error {
-	defs, err := admin.New(s.client).ResolveDefinitions(ctx, f)
+	defs, err := f.Resolve(ctx, s.broker)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -53,7 +54,7 @@ plugins:
 	}
 	x.must(x.broker.DeleteQueue(t.Context(), "q"))
 	wantError(`queue "q" does not exist; create it with parley apply, or remove the plugin`)
-	defs, err := a.ResolveDefinitions(t.Context(), x.opt.Config)
+	defs, err := x.opt.Config.Resolve(t.Context(), inclient.Store(a.Client()))
 	x.must(err)
 	_, err = x.broker.Apply(t.Context(), defs, false)
 	x.must(err)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"parley/internal/hidden/inclient"
 )
 
 const webhookToIn = "\nwebhooks: [{name: gh, provider: github, secret: 'env:S', queue: in}]"
@@ -11,7 +13,7 @@ const webhookToIn = "\nwebhooks: [{name: gh, provider: github, secret: 'env:S', 
 // wantSizes compares the max_message_size of all queues and then all templates, in KiB and in the order of their names.
 func (n *sharedNamespace) wantSizes(when, want string) {
 	n.t.Helper()
-	known, err := n.client.Broker().Defined(n.t.Context())
+	known, err := inclient.Store(n.client).Defined(n.t.Context())
 	noError(n.t, err)
 	var sizes []int
 	for _, q := range known.Queues {
@@ -79,7 +81,7 @@ func TestARemovedSubscriptionNoLongerCapsDeliveries(t *testing.T) {
 	for way, remove := range map[string]func(*sharedNamespace){
 		"prune": func(n *sharedNamespace) { n.apply(other) },
 		"delete": func(n *sharedNamespace) {
-			noError(t, n.client.Broker().DeleteQueue(t.Context(), "in/Subscriptions/small"))
+			noError(t, inclient.Store(n.client).DeleteQueue(t.Context(), "in/Subscriptions/small"))
 		},
 	} {
 		t.Run(way, func(t *testing.T) {

@@ -55,7 +55,7 @@ func serveUntilEOF(file, url string) error {
 	}
 	var metrics http.Handler
 	s, err := Open(context.Background(), Options{
-		Config: f, Redis: client.Options{URL: url}, Telemetry: tracing.Options{Page: func(h http.Handler) { metrics = h }},
+		Config: f, Redis: client.Options{URL: url}, Telemetry: tracing.PipelineOptions{Page: func(h http.Handler) { metrics = h }},
 		Logger: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})), NoHeartbeat: os.Getenv(hiddenHostVariable) == "true",
 	})
 	if err != nil {

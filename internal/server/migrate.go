@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 
-	"parley/admin"
 	"parley/internal/plugin/templates"
 )
 
@@ -60,7 +59,7 @@ func (s *Server) rehearseApply(ctx context.Context) error {
 	if s.opt.NoApply || !s.hasConfig {
 		return nil
 	}
-	defs, err := admin.New(s.client).ResolveDefinitions(ctx, s.opt.Config)
+	defs, err := s.opt.Config.Resolve(ctx, s.broker)
 	if err != nil {
 		return err
 	}

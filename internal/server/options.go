@@ -54,7 +54,7 @@ type Options struct {
 	// Getenv reads env: secrets and the OTEL_ variables. Defaults to os.Getenv.
 	Getenv func(string) string
 	// Telemetry can set providers, an exporter and sampling. The server fills in what comes from Config and the connection.
-	Telemetry tracing.Options
+	Telemetry tracing.PipelineOptions
 	// Profiles serves /debug/pprof/ on host.http to local clients.
 	Profiles bool
 

@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -47,7 +48,7 @@ func (n *sharedNamespace) tryApply(yaml string) error {
 	f, err := config.Parse("applied.yaml", []byte(yaml))
 	noError(n.t, err)
 	a := admin.New(n.client)
-	defs, err := a.ResolveDefinitions(n.t.Context(), f)
+	defs, err := f.Resolve(n.t.Context(), inclient.Store(a.Client()))
 	noError(n.t, err)
 	defs.Origin.Prune, defs.Origin.Relayed = true, true
 	plan, err := a.PlanApply(n.t.Context(), defs)
@@ -60,7 +61,7 @@ func (n *sharedNamespace) tryApply(yaml string) error {
 // settings are zero if the queue does not exist.
 func (n *sharedNamespace) settings(name string) (q broker.QueueSettings) {
 	n.t.Helper()
-	known, err := n.client.Broker().Defined(n.t.Context())
+	known, err := inclient.Store(n.client).Defined(n.t.Context())
 	noError(n.t, err)
 	for _, defined := range known.Queues {
 		if defined.Name == name {

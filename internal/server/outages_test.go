@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
@@ -90,7 +91,7 @@ func (x *pushRig) messageOf(tenant string) broker.Outgoing {
 func (x *pushRig) send(n int, m broker.Outgoing) {
 	x.t.Helper()
 	for range n {
-		if _, err := x.Client().Broker().Send(x.t.Context(), "q", m); err != nil {
+		if _, err := inclient.Store(x.Client()).Send(x.t.Context(), "q", m); err != nil {
 			x.t.Fatal(err)
 		}
 	}
@@ -98,7 +99,7 @@ func (x *pushRig) send(n int, m broker.Outgoing) {
 
 func (x *pushRig) queue() broker.QueueInfo {
 	x.t.Helper()
-	info, err := x.Client().Broker().Queue(x.t.Context(), "q")
+	info, err := inclient.Store(x.Client()).Queue(x.t.Context(), "q")
 	if err != nil {
 		x.t.Fatal(err)
 	}
@@ -110,7 +111,7 @@ func (x *pushRig) postponed() int64 { return x.Host().Monitors()[0].Settled[mode
 func (x *pushRig) deadLetters(n int) []broker.Message {
 	x.t.Helper()
 	redistest.Eventually(x.t, "dead letters", func() bool { return x.queue().Counts.DeadLetter == int64(n) })
-	dead, err := x.Client().Broker().Peek(x.t.Context(), broker.FormatDeadLetterPath("q"), 0, n)
+	dead, err := inclient.Store(x.Client()).Peek(x.t.Context(), broker.FormatDeadLetterPath("q"), 0, n)
 	if err != nil {
 		x.t.Fatal(err)
 	}
@@ -194,7 +195,7 @@ func TestClosingABreakerEndsItsBackoffs(t *testing.T) {
 
 // ageBackoffs postpones the first n units so often that their next backoff takes minutes.
 func (x *pushRig) ageBackoffs(n int) {
-	r, err := x.Client().Broker().OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 1})
+	r, err := inclient.Store(x.Client()).OpenReader(x.t.Context(), "q", model.ReaderOptions{Slots: 1})
 	if err != nil {
 		x.t.Fatal(err)
 	}

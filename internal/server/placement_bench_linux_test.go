@@ -16,6 +16,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/compiled"
@@ -57,7 +58,7 @@ func loadedCopies(hosts []*hostProcess) (copies float64) {
 
 // runJobs starts a job for each plugin, one at each tick, and returns the sorted milliseconds until they were done.
 func (x *templateRig) runJobs(plugins int, tick <-chan time.Time) []float64 {
-	b, took := x.admin.Client().Broker(), make([]float64, plugins)
+	b, took := inclient.Store(x.admin.Client()), make([]float64, plugins)
 	var jobs sync.WaitGroup
 	for n := range plugins {
 		began := <-tick
@@ -124,7 +125,7 @@ func BenchmarkABacklogThatOneHostCanTake(b *testing.B) {
 			hosts := x.startFleet(callingTemplate(c.message.Body, "queue: "+c.queue), 3, false, 1, func(int) string { return tenantModule(b) })
 			x.run("t-0", string(c.message.Body)) // its load may take longer than the second host waits
 			before := loadedCopies(hosts)
-			_, err := x.admin.Client().Broker().Send(b.Context(), "t-0", slices.Repeat([]broker.Outgoing{c.message}, 600)...)
+			_, err := inclient.Store(x.admin.Client()).Send(b.Context(), "t-0", slices.Repeat([]broker.Outgoing{c.message}, 600)...)
 			x.must(err)
 			<-time.After(11 * time.Second) // two polls
 			b.ReportMetric(before, "copies-before")
@@ -150,7 +151,7 @@ func BenchmarkABacklogOfFiveSeconds(b *testing.B) {
 		x, call := newScaleRig(b), broker.Outgoing{Body: []byte("fetch " + slowService(b, latency))}
 		hosts := x.startFleet(callingTemplate(call.Body, fmt.Sprint("max_queue_readers: ", workers)), 3, isRacing, 1, func(int) string { return tenantModule(b) })
 		began := time.Now()
-		_, err := x.admin.Client().Broker().Send(b.Context(), "t-0", slices.Repeat([]broker.Outgoing{call}, int(workers*5*time.Second/latency))...)
+		_, err := inclient.Store(x.admin.Client()).Send(b.Context(), "t-0", slices.Repeat([]broker.Outgoing{call}, int(workers*5*time.Second/latency))...)
 		x.must(err)
 		x.awaitDrained("t-0")
 		b.ReportMetric(time.Since(began).Seconds(), "drain-s")
@@ -194,7 +195,7 @@ func BenchmarkAShortBurst(b *testing.B) {
 		var took []float64
 		for range rounds {
 			began := time.Now()
-			_, err := x.admin.Client().Broker().Send(b.Context(), "q", make([]broker.Outgoing, burst)...)
+			_, err := inclient.Store(x.admin.Client()).Send(b.Context(), "q", make([]broker.Outgoing, burst)...)
 			x.must(err)
 			for range burst {
 				<-handled
@@ -248,7 +249,7 @@ func BenchmarkADeployBesideOtherPlugins(b *testing.B) {
 				for n := range others {
 					report.Monitors = append(report.Monitors, model.MonitorReport{Queue: nthPlugin(n + 1), Plugin: nthPlugin(n + 1)})
 				}
-				x.must(x.admin.Client().Broker().PublishHost(b.Context(), report, time.Minute))
+				x.must(inclient.Store(x.admin.Client()).PublishHost(b.Context(), report, time.Minute))
 			}
 			before := x.redisInfo("total_net_output_bytes")
 			x.deploy("t-0", tinyModule(1))

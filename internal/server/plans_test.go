@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -53,7 +54,7 @@ func TestAPlanChangesUnderLoadAndKeepsMessagesAndState(t *testing.T) {
 	sent, done := int64(0), make(chan struct{})
 	sender.Go(func() {
 		for tick := time.Tick(2 * time.Millisecond); ; <-tick {
-			if _, err := x.admin.Client().Broker().Send(t.Context(), "t-a", broker.Outgoing{}); err != nil {
+			if _, err := inclient.Store(x.admin.Client()).Send(t.Context(), "t-a", broker.Outgoing{}); err != nil {
 				t.Error(err)
 			}
 			sent++
@@ -106,7 +107,7 @@ func TestAPlanBoundsModulesAndADowngradeDeletesNothing(t *testing.T) {
 		x.send("t-a", later)
 	}
 	x.setPlan("t-a", "")
-	if _, err := x.admin.Client().Broker().Send(t.Context(), "t-a", later); broker.KindOf(err) != broker.ErrorQuota || x.info("t-a").Counts.Scheduled != 10 {
+	if _, err := inclient.Store(x.admin.Client()).Send(t.Context(), "t-a", later); broker.KindOf(err) != broker.ErrorQuota || x.info("t-a").Counts.Scheduled != 10 {
 		t.Errorf("got %v and %+v", err, x.info("t-a").Counts)
 	}
 }

@@ -21,6 +21,8 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -152,7 +154,7 @@ var pluginFeatures = []pluginFeature{{
 	name: "test runs and signatures", host: "require_signature: on, trusted_keys: [key.pub]",
 	check: func(x *kindRig) {
 		x.require(x.try(withBody("")).Outcome == "committed", "no commit")
-		store := x.admin.Client().Broker()
+		store := inclient.Store(x.admin.Client())
 		digest, err := store.StoreModule(x.t.Context(), []byte(module("unsigned")))
 		x.must(err)
 		was, err := store.Deployment(x.t.Context(), "t-a")
@@ -161,7 +163,7 @@ var pluginFeatures = []pluginFeature{{
 		to.History = append(slices.Clone(was.History), model.DeployedVersion{Digest: digest})
 		_, err = store.ChangeDeployment(x.t.Context(), was, to)
 		x.must(err)
-		_, err = x.tester().TryPlugin(x.t.Context(), api.TryRequest{Plugin: "t-a", Version: digest})
+		_, err = inadmin.Of(x.tester()).TryPlugin(x.t.Context(), api.TryRequest{Plugin: "t-a", Version: digest})
 		wantError(x.t, err, "parley plugin sign")
 	},
 }, {
@@ -187,7 +189,7 @@ var pluginFeatures = []pluginFeature{{
 	check: func(x *kindRig) {
 		x.run("t-a", "nonsense")
 		req := api.ReplayRequest{Path: "t-a", SequenceNumber: x.list("t-a/$DeadLetterQueue")[0].SequenceNumber, Plugin: "t-a"}
-		replayed, err := x.admin.ReplayDeadLetter(x.t.Context(), req, admin.ReplayOptions{CacheDir: x.opt.Config.Host.Cache})
+		replayed, err := inadmin.Of(x.admin).ReplayWith(x.t.Context(), req, inadmin.ReplayOptions{CacheDir: x.opt.Config.Host.Cache})
 		x.require(err == nil && strings.Contains(fmt.Sprint(replayed), "unknown verb"), fmt.Sprint(replayed, err))
 	},
 }, {

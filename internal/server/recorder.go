@@ -28,14 +28,14 @@ func (s *Server) startRecorder() *activity.Recorder {
 
 // workerTelemetry also records the queue waits of deliveries under lock tokens, which have no plugin.
 type workerTelemetry struct {
-	*tracing.Telemetry
+	*tracing.Pipeline
 	recorder *activity.Recorder
 }
 
-// Received implements client.Telemetry.
+// Received implements client.Pipeline.
 func (t workerTelemetry) Received(ctx context.Context, path string, d model.Delivery) (context.Context, string) {
 	t.recorder.Received(path, d)
-	return t.Telemetry.Received(ctx, path, d)
+	return t.Pipeline.Received(ctx, path, d)
 }
 
 func (s *Server) logStorage() int64 {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+
+	"parley/internal/hidden/inclient"
 )
 
 // Reload does what parley serve does on SIGHUP, and logs the result.
@@ -55,5 +57,5 @@ func (s *Server) reconnect(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	return s.broker.Reconnect(ctx, opt.Broker())
+	return s.broker.Reconnect(ctx, inclient.Options(opt).ForStore())
 }

@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -136,7 +137,7 @@ func TestReloadClosesBreakersAndEndsBackoffs(t *testing.T) {
 	redistest.Eventually(t, "the queue's events", func() bool {
 		var types []string
 		query := broker.EventQuery{Queues: []string{"q"}, Types: []string{"circuit_opened", "circuit_closed"}}
-		err := x.Client().Broker().Events(t.Context(), query, func(e broker.Event) bool {
+		err := inclient.Store(x.Client()).Events(t.Context(), query, func(e broker.Event) bool {
 			types = append(types, e.Type)
 			return true
 		})

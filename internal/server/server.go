@@ -17,6 +17,7 @@ import (
 	"parley/internal/config"
 	"parley/internal/diagnose/activity"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/hidden/inclient"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/placement"
 	"parley/internal/plugin/templates"
@@ -51,7 +52,7 @@ type Server struct {
 	runners    []host.PluginConfig // all but the modules that plugins manages
 	client     *client.Client      // traces its sends
 	broker     *redisbroker.Broker
-	telemetry  *tracing.Telemetry
+	telemetry  *tracing.Pipeline
 	host       *host.Host
 	placement  *placement.Placement
 	recorder   *activity.Recorder
@@ -159,7 +160,7 @@ func (s *Server) connect(ctx context.Context) (err error) {
 			}
 		})
 	}
-	s.broker = s.client.Broker()
+	s.broker = inclient.Store(s.client)
 	s.resources.broker.Store(s.broker)
 	s.probes.MeetConnected(s.checkReady)
 	return nil
@@ -255,7 +256,7 @@ func (s *Server) Client() *client.Client { return s.client }
 func (s *Server) Host() *host.Host { return s.host }
 
 // Telemetry returns the server's exporters.
-func (s *Server) Telemetry() *tracing.Telemetry { return s.telemetry }
+func (s *Server) Telemetry() *tracing.Pipeline { return s.telemetry }
 
 // Logger returns Options.Logger, extended to export log records.
 func (s *Server) Logger() *slog.Logger { return s.log }

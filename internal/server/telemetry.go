@@ -7,12 +7,13 @@ import (
 
 	"parley/host"
 	"parley/internal/config"
+	"parley/internal/diagnose/observe"
 	"parley/internal/system/buildinfo"
 	"parley/tracing"
 )
 
 func (s *Server) startTelemetry(ctx context.Context) (err error) {
-	if s.telemetry, err = tracing.Setup(ctx, s.telemetryOptions()); err != nil {
+	if s.telemetry, err = tracing.NewPipeline(ctx, s.telemetryOptions()); err != nil {
 		return s.opt.Config.Refuse(err, "host", "telemetry", "otlp")
 	}
 	s.onClose(func(ctx context.Context) {
@@ -26,16 +27,16 @@ func (s *Server) startTelemetry(ctx context.Context) (err error) {
 	s.nameServices(s.opt.Config)
 	s.records.Use(s.telemetry)
 	s.recorder = s.startRecorder()
-	s.client = s.client.WithTelemetry(workerTelemetry{s.telemetry, s.recorder})
+	s.client = s.client.WithTelemetry(observe.By(workerTelemetry{s.telemetry, s.recorder}))
 	if observe := s.telemetry.ScriptObserver(); observe != nil {
 		s.broker.ObserveScripts(observe)
 	}
 	return nil
 }
 
-func (s *Server) telemetryOptions() tracing.Options {
+func (s *Server) telemetryOptions() tracing.PipelineOptions {
 	if s.opt.Observer != nil {
-		return tracing.Options{Log: s.log}
+		return tracing.PipelineOptions{Log: s.log}
 	}
 	opt, h := s.opt.Telemetry, &s.opt.Config.Host
 	opt.OTLP, opt.Prometheus = cmp.Or(opt.OTLP, h.Telemetry.OTLP), cmp.Or(opt.Prometheus, h.Telemetry.Prometheus)

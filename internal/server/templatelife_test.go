@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/diagnose/stranded"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/testkit/redistest"
@@ -156,7 +157,7 @@ func TestDeploysThatNoHostTriedKeepTheVersionThatRan(t *testing.T) {
 		_, err := x.admin.DeployPlugin(t.Context(), api.DeployRequest{Plugin: "t-a", Module: []byte(module(version))}, nil)
 		x.must(err)
 	}
-	d, err := x.admin.Client().Broker().Deployment(t.Context(), "t-a")
+	d, err := inclient.Store(x.admin.Client()).Deployment(t.Context(), "t-a")
 	if want := []string{sha256Of(module("4")), sha256Of(module("1"))}; err != nil || !slices.Equal(d.WayBack(), want) || x.modules() != 2 {
 		t.Errorf("got %v with %d modules, %v", d.WayBack(), x.modules(), err)
 	}

@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -75,13 +76,13 @@ func (x *templateRig) setSecret(plugin, value string) {
 
 func (x *templateRig) send(queue string, m broker.Outgoing) {
 	x.t.Helper()
-	_, err := x.admin.Client().Broker().Send(x.t.Context(), queue, m)
+	_, err := inclient.Store(x.admin.Client()).Send(x.t.Context(), queue, m)
 	x.must(err)
 }
 
 func (x *templateRig) info(queue string) broker.QueueInfo {
 	x.t.Helper()
-	q, err := x.admin.Client().Broker().Queue(x.t.Context(), queue)
+	q, err := inclient.Store(x.admin.Client()).Queue(x.t.Context(), queue)
 	x.must(err)
 	return q
 }
@@ -105,7 +106,7 @@ func (x *templateRig) isDrained(plugin string) bool {
 
 func (x *templateRig) list(path string) []broker.Message {
 	x.t.Helper()
-	messages, err := x.admin.Client().Broker().Peek(x.t.Context(), path, 0, 100)
+	messages, err := inclient.Store(x.admin.Client()).Peek(x.t.Context(), path, 0, 100)
 	x.must(err)
 	return messages
 }

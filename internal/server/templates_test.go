@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/plugin/deploy"
 	"parley/internal/testkit/redistest"
 )
@@ -168,7 +169,7 @@ func TestAWatchReportsADeployFromJustBeforeItBegan(t *testing.T) {
 	x.stop()
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
-	_ = x.admin.Client().Broker().WatchDeployments(ctx, func(plugin string) {
+	_ = inclient.Store(x.admin.Client()).WatchDeployments(ctx, func(plugin string) {
 		if plugin == "t-a" {
 			stop()
 		}
@@ -299,7 +300,7 @@ func (x *templateRig) plan(yaml string, prune bool) string {
 	x.t.Helper()
 	f, err := config.Parse("f.yaml", []byte(yaml))
 	x.must(err)
-	defs, err := x.admin.ResolveDefinitions(x.t.Context(), f)
+	defs, err := f.Resolve(x.t.Context(), inclient.Store(x.admin.Client()))
 	x.must(err)
 	defs.Origin.Prune = prune
 	changes, err := x.admin.PreviewApply(x.t.Context(), defs)

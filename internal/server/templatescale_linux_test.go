@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -57,7 +58,7 @@ func (x *templateRig) create(first, end int, code func(n int) string) {
 func (x *templateRig) sendToEach(first, end, messages int) {
 	x.t.Helper()
 	for n := first; n < end; n++ {
-		_, err := x.admin.Client().Broker().Send(x.t.Context(), nthPlugin(n), make([]broker.Outgoing, messages)...)
+		_, err := inclient.Store(x.admin.Client()).Send(x.t.Context(), nthPlugin(n), make([]broker.Outgoing, messages)...)
 		x.must(err)
 	}
 }

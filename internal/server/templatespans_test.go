@@ -44,7 +44,7 @@ func TestTheSpansOfATemplatesPluginHaveItsWaitAndNoSecret(t *testing.T) {
 	sent, spans, page := time.Now(), keptSpans{tracetest.NewInMemoryExporter()}, http.Handler(nil)
 	x.reloadRig = newReloadRig(t).start(yaml, Options{
 		Redis: client.Options{URL: x.redis.URL()}, Getenv: func(name string) string { return map[string]string{"FIRST": firstKey}[name] },
-		Telemetry: tracing.Options{Exporter: spans, Page: func(h http.Handler) { page = h }},
+		Telemetry: tracing.PipelineOptions{Exporter: spans, Page: func(h http.Handler) { page = h }},
 	})
 	x.awaitDrained("t-a")
 	x.awaitDrained("t-b")

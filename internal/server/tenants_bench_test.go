@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -58,7 +59,7 @@ plugins: [{name: p, queue: q, max_queue_readers: 0, capabilities: ["http:URL"], 
 		for i := range round {
 			round[i] = x.messageOf(strconv.Itoa(i))
 		}
-		if _, err := x.Client().Broker().Send(b.Context(), "q", round...); err != nil {
+		if _, err := inclient.Store(x.Client()).Send(b.Context(), "q", round...); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"parley/admin"
 	"parley/broker"
 	"parley/host"
 	"parley/host/guest"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/runner/outbound"
 )
 
@@ -28,8 +28,8 @@ func (s *Server) newTestRuns() *testRuns {
 	return &testRuns{Server: s, slots: make(chan struct{}, max(runtime.GOMAXPROCS(0)/4, 1))}
 }
 
-// load implements admin.Admin.LoadForTest.
-func (t *testRuns) load(ctx context.Context, plugin, version string, run func(*admin.TestVersion) error) error {
+// load implements inadmin.TestLoader.
+func (t *testRuns) load(ctx context.Context, plugin, version string, run func(*inadmin.TestVersion) error) error {
 	if _, isRunning := t.admitted.LoadOrStore(plugin, nil); isRunning {
 		return broker.ErrQuota.With("plugin %s has a test run under way; try again when that has ended", plugin)
 	}
@@ -56,5 +56,5 @@ func (t *testRuns) load(ctx context.Context, plugin, version string, run func(*a
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	defer func() { _ = loaded.Close(context.WithoutCancel(ctx)) }() // nothing runs in it
-	return run(&admin.TestVersion{Plugin: loaded, Queue: entry.Queue, Secrets: o.Secrets, Count: func(res *host.Result) { t.recorder.CountTestRun(plugin, res) }})
+	return run(&inadmin.TestVersion{Plugin: loaded, Queue: entry.Queue, Secrets: o.Secrets, Count: func(res *host.Result) { t.recorder.CountTestRun(plugin, res) }})
 }

@@ -15,6 +15,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -23,13 +24,13 @@ import (
 // tester returns an Admin like that of the host's API.
 func (x *templateRig) tester() *admin.Admin {
 	a := admin.New(x.client)
-	a.LoadForTest = x.newTestRuns().load
+	inadmin.Of(a).UseTestLoader(x.newTestRuns().load)
 	return a
 }
 
-func (x *templateRig) try(req api.TryRequest) admin.Replayed {
+func (x *templateRig) try(req api.TryRequest) inadmin.Replayed {
 	x.t.Helper()
-	result, err := x.tester().TryPlugin(x.t.Context(), req)
+	result, err := inadmin.Of(x.tester()).TryPlugin(x.t.Context(), req)
 	x.must(err)
 	return result
 }
@@ -57,10 +58,10 @@ func TestATestRunChoosesItsVersionAndChecksItsCaller(t *testing.T) {
 		"takes no delay":     {Plugin: "t-a", Message: api.Outgoing{Delay: time.Second}},
 		"262144":             {Plugin: "t-a", Message: api.Outgoing{Body: make([]byte, 1<<20)}},
 	} {
-		_, err := x.tester().TryPlugin(t.Context(), req)
+		_, err := inadmin.Of(x.tester()).TryPlugin(t.Context(), req)
 		wantError(t, err, want)
 	}
-	_, err := x.admin.TryPlugin(t.Context(), withBody(""))
+	_, err := inadmin.Of(x.admin).TryPlugin(t.Context(), withBody(""))
 	wantError(t, err, "needs a host")
 	for want, p := range map[string]api.Principal{
 		"true false":    {Role: api.RoleDeploy, Plugins: []string{"t-a"}},
@@ -69,8 +70,8 @@ func TestATestRunChoosesItsVersionAndChecksItsCaller(t *testing.T) {
 		"false false ":  {Role: api.RoleDeploy, Plugins: []string{"t-b"}},
 		"false false  ": {Role: api.RoleOperate},
 	} {
-		_, dry := x.tester().TryPlugin(admin.WithPrincipal(t.Context(), p), withBody(""))
-		_, live := x.tester().TryPlugin(admin.WithPrincipal(t.Context(), p), api.TryRequest{Plugin: "t-a", LiveHTTP: true})
+		_, dry := inadmin.Of(x.tester()).TryPlugin(admin.WithPrincipal(t.Context(), p), withBody(""))
+		_, live := inadmin.Of(x.tester()).TryPlugin(admin.WithPrincipal(t.Context(), p), api.TryRequest{Plugin: "t-a", LiveHTTP: true})
 		if fmt.Sprint(dry == nil, live == nil) != strings.TrimSpace(want) {
 			t.Errorf("%+v: got %v, and with live HTTP %v", p, dry, live)
 		}
@@ -88,7 +89,7 @@ func TestAFloodOfTestRunsDelaysNoRealWork(t *testing.T) {
 		name := fmt.Sprint("t-", n)
 		x.deploy(name, module("1"))
 		flood.Go(func() {
-			err := runs.load(t.Context(), name, "", func(*admin.TestVersion) error {
+			err := runs.load(t.Context(), name, "", func(*inadmin.TestVersion) error {
 				running.Add(1)
 				<-release
 				return nil

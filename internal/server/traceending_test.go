@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/host"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/runner/native"
 	"parley/internal/testkit/redistest"
@@ -67,7 +68,7 @@ func TestAnUnsampledTraceEndsWithTheCommitThatFollowsAFailure(t *testing.T) {
 			}
 			const died = "attempt 1 rolled_back; attempt 2 dead_lettered"
 			awaitTrace(t, x.admin, "dies", "message dies on q dead; "+died)
-			_, err := x.admin.Client().Broker().Resubmit(t.Context(), "q", 1)
+			_, err := inclient.Store(x.admin.Client()).Resubmit(t.Context(), "q", 1)
 			noError(t, err)
 			awaitTrace(t, x.admin, "dies", "message dies on q "+c.ending+"; "+died+"; resubmitted, was dead letter 1; attempt 1 committed")
 		})
@@ -78,7 +79,7 @@ func TestAMessageThatLeftAfterAFailureIsNotDrawnAsFailing(t *testing.T) {
 	t.Parallel()
 	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
 	failed := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "dead_lettered", Reason: "Trap"}
-	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{failed}))
+	noError(t, inclient.Store(x.admin.Client()).KeepSteps(t.Context(), []broker.Step{failed}))
 	awaitTrace(t, x.admin, "m", "message m on q unknown; attempt 1 dead_lettered")
 }
 
@@ -86,7 +87,7 @@ func TestAnIDThatIsUsedAgainHasARowForEachMessage(t *testing.T) {
 	t.Parallel()
 	x := startActivityRig(t, redistest.Borrow(t).URL(), "queues: [{name: q}]")
 	committed := broker.Step{Kind: model.StepAttempt, At: time.Now(), Queue: "q", MessageID: "m", Number: 7, Attempt: 1, Outcome: "committed"}
-	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), []broker.Step{committed}))
+	noError(t, inclient.Store(x.admin.Client()).KeepSteps(t.Context(), []broker.Step{committed}))
 	x.send("m", "")
 	awaitTrace(t, x.admin, "m", "message m on q committed; attempt 1 committed; message m on q ready")
 }
@@ -100,7 +101,7 @@ func TestTheStepsOfAWorkflowShareOneRow(t *testing.T) {
 			Kind: model.StepAttempt, At: time.Now().Add(time.Duration(i)), Queue: "q", MessageID: "w", Number: int64(7 + i), Attempt: 1, Outcome: "committed", WorkflowStep: step,
 		})
 	}
-	noError(t, x.admin.Client().Broker().KeepSteps(t.Context(), steps))
+	noError(t, inclient.Store(x.admin.Client()).KeepSteps(t.Context(), steps))
 	awaitTrace(t, x.admin, "w", "message w on q committed; step a committed; step b (workflow completed) committed; message w on q committed; workflow completed committed")
 }
 
@@ -188,7 +189,7 @@ func TestEachMessageOfABatchHasItsAttempt(t *testing.T) {
 			for _, id := range []string{"a", "b", "c"} {
 				batch = append(batch, broker.Outgoing{MessageID: id, SessionID: "s"})
 			}
-			_, err := x.admin.Client().Broker().Send(t.Context(), "q", batch...)
+			_, err := inclient.Store(x.admin.Client()).Send(t.Context(), "q", batch...)
 			x.must(err)
 			for _, m := range batch {
 				awaitTrace(t, x.admin, m.MessageID, fmt.Sprintf(c.want, m.MessageID))

@@ -9,6 +9,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
@@ -87,7 +88,7 @@ func TestUsageIsWrittenOnceOnAFullRedisAndExpires(t *testing.T) {
 	t.Parallel()
 	x := &templateRig{redis: redistest.Start(t), reloadRig: newReloadRig(t)}
 	x.connect(x.redis.URL())
-	rdb, store := x.redis.Client(t), x.admin.Client().Broker().Activity()
+	rdb, store := x.redis.Client(t), inclient.Store(x.admin.Client()).Activity()
 	batch := []model.PluginUsage{{Plugin: "a b", Attempts: 1, Failed: 2, Messages: 3, HandlerTime: 1500 * time.Microsecond, Fuel: 1<<51 + 1, HTTPCalls: 4}}
 	x.must(store.AddUsage(t.Context(), "w", 2, batch))
 	x.must(rdb.ConfigSet(t.Context(), "maxmemory", "1").Err())

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"parley/admin"
 	"parley/api"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -21,20 +22,20 @@ func TestAPluginsPageHasItsPlanUsageAndTestRuns(t *testing.T) {
 	s.ok(err)
 	defs, err := f.Definitions(nil)
 	s.ok(err)
-	store := s.admin.Client().Broker()
+	store := inclient.Store(s.admin.Client())
 	_, err = store.Apply(s.ctx, defs, false)
 	s.ok(err)
 	_, err = s.admin.SetPluginValues(s.ctx, api.PluginValuesRequest{Plugin: "t-a", Plan: new("free")})
 	s.ok(err)
 	s.ok(store.Activity().AddUsage(s.ctx, "w", 1, []model.PluginUsage{{Plugin: "t-a", Attempts: 731}}))
-	s.admin.LoadForTest = func(ctx context.Context, _, _ string, run func(*admin.TestVersion) error) error {
+	inadmin.Of(s.admin).UseTestLoader(func(ctx context.Context, _, _ string, run func(*inadmin.TestVersion) error) error {
 		const commits = "\x00asm\x01\x00\x00\x00\x01\x05\x01\x60\x00\x01\x7f\x03\x02\x01\x00\x05\x03\x01\x00\x01" +
 			"\x07\x1a\x02\x06memory\x02\x00\x0dparley_handle\x00\x00\x0a\x06\x01\x04\x00\x41\x00\x0b"
 		p, err := guest.Load(ctx, []byte(commits), guest.Options{})
 		s.ok(err)
 		defer p.Close(ctx)
-		return run(&admin.TestVersion{Plugin: p, Queue: "t-a", Secrets: guest.NewSecrets(nil), Count: func(*host.Result) {}})
-	}
+		return run(&inadmin.TestVersion{Plugin: p, Queue: "t-a", Secrets: guest.NewSecrets(nil), Count: func(*host.Result) {}})
+	})
 
 	reader, manager := s.login(api.RoleRead), s.login(api.RoleManage)
 	if text := reader.get("plugin?name=t-a").want(200, "free").text(); strings.Contains(text, "Change to") || strings.Contains(text, "Test run") {

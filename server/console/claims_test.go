@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/server/console/internal/view"
 )
@@ -98,7 +99,7 @@ func TestTheArchiveOpensByTheConversationsID(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t)
 	near, far := s.converse("a claim")
-	store, b := s.admin.Client().Broker(), s.login(api.RoleRead)
+	store, b := inclient.Store(s.admin.Client()), s.login(api.RoleRead)
 	for _, side := range []string{near, far} { // the target's side comes first, once it is there
 		s.ok(store.End(s.ctx, side, model.Ending{}, 0))
 		b.get("archive/conversation?queue=claims&handle="+model.ConversationID(near)).want(http.StatusOK, side)

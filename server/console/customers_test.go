@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -23,7 +24,7 @@ func withCustomers(t *testing.T) *site {
 	s := withQueues(t, "shared")
 	f, err := config.Parse("f.yaml", []byte(`plugin_templates: [{name: "t-*", queue: {jobs: {}}}]`))
 	s.ok(err)
-	defs, err := s.admin.ResolveDefinitions(s.ctx, f)
+	defs, err := f.Resolve(s.ctx, inclient.Store(s.admin.Client()))
 	s.ok(err)
 	plan, err := s.admin.PlanApply(s.ctx, defs)
 	s.ok(err)

@@ -17,6 +17,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
@@ -58,7 +59,7 @@ func newSite(t testing.TB, redisURL string) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	s := &site{t: t, ctx: t.Context(), admin: admin.New(c), broker: c.Broker()}
+	s := &site{t: t, ctx: t.Context(), admin: admin.New(c), broker: inclient.Store(c)}
 	s.handler, err = New(Options{Admin: s.admin, Prefix: prefix, TraceURL: "https://traces.example/trace/{trace_id}", AllowedHosts: []string{"ops.example"}})
 	s.ok(err)
 	t.Cleanup(s.handler.Close)

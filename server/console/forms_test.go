@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/convert"
 )
 
@@ -65,7 +66,7 @@ func TestTextOutlastsItsMessageAndItsSession(t *testing.T) {
 	b := s.login(api.RoleManage)
 	form := b.get(fmt.Sprint("message/edit?seq=", seq, "&path=", url.QueryEscape(convert.DeadLetterPath("orders")))).editor()
 	form.Set("body", "an hour of <work>")
-	_, err := s.admin.Client().Broker().Resubmit(s.ctx, "orders", seq)
+	_, err := inclient.Store(s.admin.Client()).Resubmit(s.ctx, "orders", seq)
 	s.ok(err)
 	b.post("message/edit", form).want(http.StatusNotFound, "What you typed", "an hour of <work>", "Back to the page")
 	s.anonymous().post("message/edit", form).want(http.StatusUnauthorized, "an hour of <work>")
@@ -129,7 +130,7 @@ func TestADeadLetterWithoutAReasonOrWithAnOverrideReadsRight(t *testing.T) {
 
 // converse begins a conversation between two services of a queue with an archive, and returns the handles of both sides.
 func (s *site) converse(bodies ...string) (near, far string) {
-	b, q := s.admin.Client().Broker(), broker.DefaultQueue("claims", true)
+	b, q := inclient.Store(s.admin.Client()), broker.DefaultQueue("claims", true)
 	q.Retention, q.Archive = true, true
 	services := []broker.Service{{Name: "Web", Queue: q.Name}, {Name: "Claims", Queue: q.Name, Contracts: []string{broker.ContractDefault}}}
 	_, err := b.Apply(s.ctx, broker.Definitions{Queues: []broker.QueueSettings{q}, Services: services}, false)

@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -42,7 +43,7 @@ func (s *site) runJob(queue, id, progress string) (complete func(result string))
 	s.t.Helper()
 	_, err := s.admin.Client().StartJob(s.ctx, queue, api.Outgoing{MessageID: id})
 	s.ok(err)
-	b := s.admin.Client().Broker()
+	b := inclient.Store(s.admin.Client())
 	got, err := b.Receive(s.ctx, queue, model.ReceiveOptions{Max: 1, Top: 1})
 	s.ok(err)
 	answers, err := b.ReportJobs(s.ctx, queue, []model.JobReport{{Token: got[0].Token, Progress: []byte(progress)}})
@@ -106,7 +107,7 @@ func TestJobsAreListedByStatusAndPaged(t *testing.T) {
 func TestJobsAndDeadLettersAreFoundByVersion(t *testing.T) {
 	t.Parallel()
 	s := withJobQueue(t)
-	store := s.admin.Client().Broker()
+	store := inclient.Store(s.admin.Client())
 	for id, digits := range map[string]string{"of-good": "600d", "of-bad": "bad0"} {
 		s.startJob(api.Outgoing{MessageID: id})
 		got, err := store.Receive(s.ctx, "reports", model.ReceiveOptions{Max: 1, Top: 1})

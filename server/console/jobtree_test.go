@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
@@ -62,7 +63,7 @@ func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) 
 	b.get("conversations").want(http.StatusOK, "parley/workflow/reports → Warehouse", "job order-7", "far side").lacks("Warehouse ←")
 	s.login(api.RoleRead, "warehouse").get("conversations").want(http.StatusOK, "Warehouse ←").lacks("order-7")
 	s.login(api.RoleRead, "warehouse").get("conversation?handle="+dialog.FarHandle).want(http.StatusOK, "Warehouse").lacks("order-7")
-	_, err = s.admin.Client().Broker().Begin(s.ctx, broker.Dialog{From: "Warehouse", To: "Warehouse", Group: "<b>restock 7"})
+	_, err = inclient.Store(s.admin.Client()).Begin(s.ctx, broker.Dialog{From: "Warehouse", To: "Warehouse", Group: "<b>restock 7"})
 	s.ok(err)
 	b.get("conversations?group=%3Cb%3Erestock+7").want(http.StatusOK, "Warehouse → Warehouse", "<b>restock 7").lacks("parley/workflow/reports")
 	checkRepairOfARequest(s, b, dialog.FarHandle)
@@ -71,9 +72,9 @@ func CheckJobConversation(t *testing.T, serve func(*testing.T, *client.Client)) 
 // checkRepairOfARequest has a workflow's request turn the queue warehouse OFF.
 func checkRepairOfARequest(s *site, b *browser, handle string) {
 	for range 5 {
-		got, err := s.admin.Client().Broker().Receive(s.ctx, "warehouse", model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
+		got, err := inclient.Store(s.admin.Client()).Receive(s.ctx, "warehouse", model.ReceiveOptions{Max: 1, Top: 1, Wait: time.Minute})
 		s.ok(err)
-		_, err = s.admin.Client().Broker().Settle(s.ctx, "warehouse", got[0].Token, model.Settlement{Verdict: model.VerdictRollback})
+		_, err = inclient.Store(s.admin.Client()).Settle(s.ctx, "warehouse", got[0].Token, model.Settlement{Verdict: model.VerdictRollback})
 		s.ok(err)
 	}
 	page := b.get("queue?name=warehouse").want(http.StatusOK, "so the service can compensate", "cannot be resubmitted").lacks("End with error")

@@ -8,6 +8,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 )
 
@@ -44,7 +45,7 @@ func TestOperateEndsAParkedConversationWhoseRepliesStillArrive(t *testing.T) {
 	s := withQueues(t)
 	front, desk := broker.DefaultQueue("front", true), broker.DefaultQueue("desk", true)
 	services := []broker.Service{{Name: "Front", Queue: "front"}, {Name: "Desk", Queue: "desk", Contracts: []string{broker.ContractDefault}}}
-	store := s.admin.Client().Broker()
+	store := inclient.Store(s.admin.Client())
 	_, err := store.Apply(s.ctx, broker.Definitions{Queues: []broker.QueueSettings{front, desk}, Services: services}, false)
 	s.ok(err)
 	near, err := store.Begin(s.ctx, broker.Dialog{From: "Front", To: "Desk"})

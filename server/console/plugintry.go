@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inadmin"
 )
 
 func showTestRun(v *visit) error { return v.render("plugintry", "plugins", v.Param("name"), nil) }
@@ -18,7 +19,7 @@ func tryPlugin(v *visit) (err error) {
 	}
 	ctx, cancel := context.WithTimeoutCause(v.ctx, writeTimeout-time.Second, broker.ErrInvalid.With("this test run takes too long for a page; use parley plugin try"))
 	defer cancel()
-	result, err := v.admin.TryPlugin(ctx, req)
+	result, err := inadmin.Of(v.admin).TryPlugin(ctx, req)
 	if err != nil {
 		return err
 	}

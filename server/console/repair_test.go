@@ -15,6 +15,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
@@ -287,7 +288,7 @@ func TestDatabaseTroubleIsFlagged(t *testing.T) {
 func TestADeadLetterShowsTheTraceOfItsLastAttempt(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t, "orders")
-	b, attempt := s.admin.Client().Broker(), strings.Repeat("b", 32)
+	b, attempt := inclient.Store(s.admin.Client()), strings.Repeat("b", 32)
 	_, err := b.Send(s.ctx, "orders", api.Outgoing{Properties: map[string]string{"traceparent": "00-" + strings.Repeat("a", 32) + "-1111111111111111-00"}})
 	s.ok(err)
 	got, err := b.Receive(s.ctx, "orders", model.ReceiveOptions{Max: 1})

@@ -14,6 +14,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/convert"
 	"parley/internal/testkit/redistest"
@@ -149,7 +150,7 @@ func (s *site) dump() string {
 
 // addArchive ends a conversation on a queue with an archive, and indexes it as a host would.
 func (s *site) addArchive(label string) {
-	b, q := s.admin.Client().Broker(), broker.DefaultQueue(label+"audited", true)
+	b, q := inclient.Store(s.admin.Client()), broker.DefaultQueue(label+"audited", true)
 	q.Retention, q.Archive = true, true
 	desk := broker.Service{Name: label + "desk", Queue: q.Name, Contracts: []string{broker.ContractDefault}}
 	_, err := b.Apply(s.ctx, broker.Definitions{Queues: []broker.QueueSettings{q}, Services: []broker.Service{desk}}, false)

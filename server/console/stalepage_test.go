@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/convert"
 )
@@ -14,7 +15,7 @@ import (
 func TestAStalePageLeavesALaterMessageWithItsNumberAlone(t *testing.T) {
 	t.Parallel()
 	s := withQueues(t)
-	store, b := s.admin.Client().Broker(), s.login(api.RoleManage)
+	store, b := inclient.Store(s.admin.Client()), s.login(api.RoleManage)
 	create := func(id string) {
 		_, err := store.Apply(s.ctx, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("again", false)}}, false)
 		s.ok(err)

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -15,7 +16,7 @@ func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {
 	s := withQueues(t, "q")
 	f, err := config.Parse("f.yaml", []byte(`plugin_templates: [{name: "t-*"}]`))
 	s.ok(err)
-	defs, err := s.admin.ResolveDefinitions(s.ctx, f)
+	defs, err := f.Resolve(s.ctx, inclient.Store(s.admin.Client()))
 	s.ok(err)
 	plan, err := s.admin.PlanApply(s.ctx, defs)
 	s.ok(err)
@@ -26,7 +27,7 @@ func TestTemplatePluginsArePagedSearchedAndShownAsText(t *testing.T) {
 		was := model.Deployment{Plugin: fmt.Sprintf("t-%02d", i)}
 		to := was
 		to.Own = &model.OwnValues{Stamp: "s", Config: map[string]string{markup: markup}, Secrets: map[string][]byte{"API_KEY": []byte("sealed")}}
-		s.ok(s.admin.Client().Broker().TemplatePlugins().Create(s.ctx, was, to))
+		s.ok(inclient.Store(s.admin.Client()).TemplatePlugins().Create(s.ctx, was, to))
 	}
 	b := s.login(api.RoleRead)
 	for target, want := range map[string][2]string{

@@ -17,7 +17,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/client"
+	"parley/internal/testkit/clienttest"
 	"parley/internal/testkit/tier"
 )
 
@@ -52,7 +52,7 @@ plugin_templates: [{name: "t-*", config: {api: API_URL}, secret_key: "file:KEY_F
 
 // createFromTemplate gives each plugin its habit as a secret, because those are variables too.
 func (n *neighbourhood) createFromTemplate() {
-	operator := admin.New(client.New(n.broker, client.Options{}))
+	operator := admin.New(clienttest.Of(n.broker))
 	for _, habit := range append(slices.Sorted(maps.Keys(culprits)), "good") {
 		_, err := operator.SetPluginValues(n.Context(), api.PluginValuesRequest{Plugin: n.prefix + habit, Secrets: map[string]*string{"HABIT": &habit}})
 		n.ok(err)

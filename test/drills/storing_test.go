@@ -14,8 +14,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/client"
 	"parley/internal/model"
+	"parley/internal/testkit/clienttest"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -111,7 +111,7 @@ func drillHoarders(t *testing.T, url, maxmemory string, servers ...*redistest.Se
 }
 
 func (n *neighbourhood) setHabit(plugin, habit string) {
-	_, err := admin.New(client.New(n.broker, client.Options{})).SetPluginValues(n.Context(), api.PluginValuesRequest{Plugin: plugin, Secrets: map[string]*string{"HABIT": &habit}})
+	_, err := admin.New(clienttest.Of(n.broker)).SetPluginValues(n.Context(), api.PluginValuesRequest{Plugin: plugin, Secrets: map[string]*string{"HABIT": &habit}})
 	n.ok(err)
 }
 

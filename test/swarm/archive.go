@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/runner/postgres"
@@ -180,7 +181,7 @@ func (w *world) forgetAuditedDialogs() (problems []string) {
 		db, err := w.openArchiveDatabase()
 		w.must(err)
 		defer db.Close()
-		operator = operator.WithHistory(db)
+		inadmin.Of(operator).UseDatabases(db)
 	}
 	archivedSides := func() (sides map[string]int) {
 		w.insist("list the archive", func() error {

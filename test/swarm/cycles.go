@@ -8,7 +8,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	jobclient "parley/client"
+	"parley/internal/testkit/clienttest"
 	"parley/test/swarm/internal/program"
 )
 
@@ -62,7 +62,7 @@ func (p *plan) alwaysWaits(q *entity) bool {
 // breakCycle follows the advice of the incident that names a cycle, if one of these queues has it.
 func (w *world) breakCycle(heldBack []*entity) {
 	for _, q := range heldBack {
-		shown, err := admin.New(jobclient.New(w.broker, jobclient.Options{})).Queue(w.ctx, q.name)
+		shown, err := admin.New(clienttest.Of(w.broker)).Queue(w.ctx, q.name)
 		if err == nil && slices.ContainsFunc(shown.Incidents, func(i api.Incident) bool { return strings.HasPrefix(i.Title, "Queues wait for each other") }) {
 			w.raiseQuota(q, "a cycle")
 			return

@@ -12,7 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	jobclient "parley/client"
+	"parley/internal/testkit/clienttest"
 	"parley/test/swarm/internal/program"
 )
 
@@ -125,7 +125,7 @@ func (w *world) rerun(c *client, correctsInput bool) (string, error) {
 	var again broker.Job
 	for range 2 {
 		var started api.Job
-		started, err = jobclient.New(w.broker, jobclient.Options{}).RerunJob(ctx, api.JobRef{Queue: c.queue.name, ID: old.ID, UID: old.UID}, how)
+		started, err = clienttest.Of(w.broker).RerunJob(ctx, api.JobRef{Queue: c.queue.name, ID: old.ID, UID: old.UID}, how)
 		if err != nil {
 			return "", err
 		}

@@ -9,7 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/broker/redisbroker"
-	jobclient "parley/client"
+	"parley/internal/testkit/clienttest"
 	"parley/test/swarm/internal/program"
 )
 
@@ -52,7 +52,7 @@ func (w *world) playRerun(senders *redisbroker.Broker, c *client) {
 		how.From = m.NameOf(first.Version, first.Call)
 	}
 	e := event{verb: rerunJob, subject: m.ID, begin: time.Now(), job: &old}
-	_, err = jobclient.New(senders, jobclient.Options{}).RerunJob(w.ctx, api.JobRef{Queue: c.queue.name, ID: old.ID, UID: old.UID}, how)
+	_, err = clienttest.Of(senders).RerunJob(w.ctx, api.JobRef{Queue: c.queue.name, ID: old.ID, UID: old.UID}, how)
 	if e.answer = answerOf(rerunJob, err); err != nil {
 		e.detail = err.Error()
 	}

@@ -11,6 +11,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/workflow"
 	"parley/sdk/abi"
 	"parley/sdk/flow"
@@ -47,7 +48,7 @@ type taskWorker struct {
 }
 
 func (h nativeHandler) pollTasks(ctx context.Context, c *parley.Client) {
-	hosts := [2]*workflow.Dispatcher{c.WorkflowTasks(), c.WorkflowTasks()}
+	hosts := [2]*workflow.Dispatcher{inclient.Of(c).WorkflowTasks(), inclient.Of(c).WorkflowTasks()}
 	for ctx.Err() == nil {
 		tasks, _, err := hosts[0].Receive(ctx, h.Queue, 1, 1, taskPollWait)
 		if err != nil {
@@ -235,7 +236,7 @@ func (t *taskWorker) ofStep(*flow.Context) *program.Delivery {
 
 // deliveryOf returns an attempt that stages its effects in result. Any goroutine may call it.
 func (t *taskWorker) deliveryOf(result *workflow.TaskResult) *program.Delivery {
-	held, _ := t.client.Broker().Locked(t.ctx, t.Queue, []string{t.job.LockToken}) // without it, the step may fail once more
+	held, _ := inclient.Store(t.client).Locked(t.ctx, t.Queue, []string{t.job.LockToken}) // without it, the step may fail once more
 	unit := taskUnit{t.nativeUnit, result}
 	d := &program.Delivery{ID: t.job.ID, Attempt: newAttempt(), Failures: result.Attempt - 1, Unit: unit, Note: t.attempts.note}
 	d.Resubmitted = len(held) > 0 && held[0].Unit.Messages[0].ResubmitCount > 0

@@ -13,8 +13,8 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	jobclient "parley/client"
 	"parley/internal/model"
+	"parley/internal/testkit/clienttest"
 )
 
 // With the feature templates, tenants are created, changed and deleted beside the other work. All use the same message ids, and answer into one queue.
@@ -61,7 +61,7 @@ func (p *plan) addTemplate(sections map[string][]any, at site) {
 	}
 }
 
-func (w *world) admin() *admin.Admin { return admin.New(jobclient.New(w.broker, jobclient.Options{})) }
+func (w *world) admin() *admin.Admin { return admin.New(clienttest.Of(w.broker)) }
 
 func (w *world) startTenants(actors *sync.WaitGroup) {
 	for _, name := range tenants {

@@ -23,6 +23,7 @@ import (
 	"parley/broker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
@@ -118,10 +119,10 @@ func (s *batchScene) run(rounds []string, inSessions bool) {
 		for messageType := range strings.FieldsSeq(types) {
 			all = append(all, broker.Outgoing{Type: messageType, SessionID: map[bool]string{true: fmt.Sprint("s", n)}[inSessions]})
 		}
-		s.ok(s.admin.Client().Broker().Send(s.Context(), "in", all...))
+		s.ok(inclient.Store(s.admin.Client()).Send(s.Context(), "in", all...))
 		s.sent += int64(len(all))
 		redistest.Eventually(s.T, "the queue to drain", func() bool {
-			q, err := s.admin.Client().Broker().Queue(s.Context(), "in")
+			q, err := inclient.Store(s.admin.Client()).Queue(s.Context(), "in")
 			return err == nil && q.Counts.Total == q.Counts.DeadLetter
 		})
 	}

@@ -24,9 +24,9 @@ import (
 )
 
 // scraped returns telemetry and a Prometheus that scrapes it.
-func scraped(t *testing.T) (*tracing.Telemetry, prometheus) {
+func scraped(t *testing.T) (*tracing.Pipeline, prometheus) {
 	t.Parallel()
-	telemetry, err := tracing.Setup(t.Context(), tracing.Options{Namespace: "ns", Prometheus: "127.0.0.1:0"})
+	telemetry, err := tracing.NewPipeline(t.Context(), tracing.PipelineOptions{Namespace: "ns", Prometheus: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func scraped(t *testing.T) (*tracing.Telemetry, prometheus) {
 	return telemetry, startScrapingEvery(t, "5s", "", telemetry.MetricsAddr()) // on a busy machine, a page of 75 queues can take over a second
 }
 
-func commit(telemetry *tracing.Telemetry, queue string, res host.Result) {
+func commit(telemetry *tracing.Pipeline, queue string, res host.Result) {
 	at := telemetry.Attempt(&host.Attempt{Queue: queue, Plugin: "shop", Number: 1, Unit: &model.Unit{Messages: make([]broker.Message, 1)}, Start: time.Now()})
 	at.Ran(&res)
 	at.Settled(host.Settled{Consequence: model.Committed})

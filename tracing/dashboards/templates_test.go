@@ -17,6 +17,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -57,7 +58,7 @@ func (c customers) ok(_ any, err error) {
 
 func (c customers) send(queue string, n int) {
 	c.Helper()
-	c.ok(c.admin.Client().Broker().Send(c.Context(), queue, make([]broker.Outgoing, n)...))
+	c.ok(inclient.Store(c.admin.Client()).Send(c.Context(), queue, make([]broker.Outgoing, n)...))
 }
 
 func (c customers) await(query string) {
@@ -224,7 +225,7 @@ func TestPanelsAndAlertsAreRightForTemplates(t *testing.T) {
 	t.Parallel()
 	c, stop := startCustomers(t)
 	c.awaitScrapes(1)
-	c.ok(nil, c.admin.Client().Broker().SetStatus(t.Context(), "strict-paused", broker.QueueReceiveDisabled))
+	c.ok(nil, inclient.Store(c.admin.Client()).SetStatus(t.Context(), "strict-paused", broker.QueueReceiveDisabled))
 	for queue, n := range map[string]int{ // the first round makes the series of failures, which no rate can see before their first sample
 		"pay.v2": 1, "pay-v2": 1, "eu.tenant-good": 1, "eu.tenant-bad": 1, "eu.tenant-leaves": 3, "strict-off": 6, "strict-paused": 11, "strict-waits": 7, "slow-a": 10, "slow-b": 10,
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -69,7 +70,7 @@ func (s cli) publish(m model.MonitorReport) {
 		s.t.Fatal(err)
 	}
 	defer c.Close()
-	if err := c.Client.Broker().PublishHost(s.t.Context(), model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{m}}, time.Hour); err != nil {
+	if err := inclient.Store(c.Client).PublishHost(s.t.Context(), model.HostReport{Name: "one:1", Monitors: []model.MonitorReport{m}}, time.Hour); err != nil {
 		s.t.Fatal(err)
 	}
 }

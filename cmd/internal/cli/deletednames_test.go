@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
 func (s cli) wantTokens(want string) {
 	s.t.Helper()
-	tokens, err := (&remoteHost{deployment: &deployment{cli: s}}).openAdmin().Client().Broker().AccessTokens(s.t.Context(), model.AccessTokenSet{})
+	tokens, err := inclient.Store((&remoteHost{deployment: &deployment{cli: s}}).openAdmin().Client()).AccessTokens(s.t.Context(), model.AccessTokenSet{})
 	var got []string
 	for _, t := range tokens.Tokens {
 		got = append(got, fmt.Sprint(t.Name, append(t.Scopes, t.Plugins...)))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -34,12 +35,12 @@ func TestADialogIsFoundByItsGroup(t *testing.T) {
 	if len(held) != 1 || held[0]["conversation_group_id"] != name {
 		t.Fatalf("received %v", held)
 	}
-	got, err := c.Broker().Receive(t.Context(), "web", model.ReceiveOptions{Group: name, Max: 1, Wait: time.Minute})
+	got, err := inclient.Store(c).Receive(t.Context(), "web", model.ReceiveOptions{Group: name, Max: 1, Wait: time.Minute})
 	if err != nil || len(got) != 1 {
 		t.Fatal(got, err)
 	}
 	commit := model.Settlement{Verdict: model.VerdictCommit, Unit: got[0].Unit, Effects: []model.Effect{{Kind: model.EffectPutState, Key: "total", Value: []byte("40")}}}
-	if _, err := c.Broker().Settle(t.Context(), "web", got[0].Token, commit); err != nil {
+	if _, err := inclient.Store(c).Settle(t.Context(), "web", got[0].Token, commit); err != nil {
 		t.Fatal(err)
 	}
 	wantContains(t, s.table("dialog", "show", handle), "total = ")

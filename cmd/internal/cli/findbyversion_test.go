@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -20,7 +21,7 @@ func TestTheFilterVersion(t *testing.T) {
 	for _, id := range []string{"600d", "bad0"} {
 		s.must("job", "start", "reports", "--id", id, "--body", "x")
 		failure := model.Settlement{Verdict: model.VerdictDeadLetter, Ran: &model.Ran{Digest: strings.Repeat(id, 16)}}
-		if _, err := c.Broker().Settle(t.Context(), "reports", s.lockJob(), failure); err != nil {
+		if _, err := inclient.Store(c).Settle(t.Context(), "reports", s.lockJob(), failure); err != nil {
 			t.Fatal(err)
 		}
 	}

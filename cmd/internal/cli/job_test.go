@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -91,7 +92,7 @@ func TestPurgeAndDeleteWarnOfTheUndoStepsThatTheySkip(t *testing.T) {
 			s.apply(jobQueues)
 			s.must("job", "start", "reports", "--body", "x")
 			if hasBegun {
-				beginWorkflow(t, c.Client.Broker())
+				beginWorkflow(t, inclient.Store(c.Client))
 			}
 			if got := s.run("queue", verb, "reports", "--yes").err; strings.Contains(got, "skips their undo steps") != hasBegun {
 				t.Errorf("%s with a half-run workflow (%v) said %q", verb, hasBegun, got)

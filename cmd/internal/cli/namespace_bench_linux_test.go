@@ -11,6 +11,7 @@ import (
 
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 )
@@ -53,7 +54,7 @@ func fillNamespace(b *testing.B, url string, megabytes int) {
 	defer func() { _ = c.Close() }()
 	plain, jobs := broker.DefaultQueue("plain", false), broker.DefaultQueue("jobs", false)
 	jobs.Jobs, jobs.OnDeadLetter = broker.DefaultJobs(), "park"
-	_, err = c.Broker().Apply(b.Context(), broker.Definitions{Queues: []broker.QueueSettings{plain, jobs}}, false)
+	_, err = inclient.Store(c).Apply(b.Context(), broker.Definitions{Queues: []broker.QueueSettings{plain, jobs}}, false)
 	for i := 0; err == nil && i < megabytes; i++ {
 		queue, messages, random := plain.Name, make([]broker.Outgoing, 1000), make([]byte, 500)
 		if i%10 == 0 {
@@ -63,7 +64,7 @@ func fillNamespace(b *testing.B, url string, megabytes int) {
 			_, _ = rand.Read(random) // never fails
 			messages[k].Body = hex.AppendEncode(nil, random)
 		}
-		_, err = c.Broker().Send(b.Context(), queue, messages...)
+		_, err = inclient.Store(c).Send(b.Context(), queue, messages...)
 	}
 	if err != nil {
 		b.Fatal(err)

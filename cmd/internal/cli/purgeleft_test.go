@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -23,9 +24,9 @@ func TestAPurgeSaysWhatItLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	received, err := c.Client.Broker().Receive(t.Context(), "carts", model.ReceiveOptions{})
+	received, err := inclient.Store(c.Client).Receive(t.Context(), "carts", model.ReceiveOptions{})
 	if err == nil {
-		_, err = c.Client.Broker().Settle(t.Context(), "carts", received[0].Token, model.Settlement{Unit: received[0].Unit, Verdict: model.VerdictDefer})
+		_, err = inclient.Store(c.Client).Settle(t.Context(), "carts", received[0].Token, model.Settlement{Unit: received[0].Unit, Verdict: model.VerdictDefer})
 	}
 	if err != nil {
 		t.Fatal(err)

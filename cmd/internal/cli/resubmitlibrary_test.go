@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -57,14 +58,14 @@ func TestAResubmitStartedFromGoKeepsItsFilterOnTheCLI(t *testing.T) {
 func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
 	t.Parallel()
 	s, c := twentyDeadLetters(t)
-	job, err := c.Broker().PlanResubmit(t.Context(), "hooks")
+	job, err := inclient.Store(c).PlanResubmit(t.Context(), "hooks")
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	odd := model.ResubmitOptions{Rate: 1, Wanted: func(m *broker.Message) bool { return m.Properties["odd"] == "true" }}
-	if err := c.Broker().ResubmitMany(ctx, &job, odd, func(int64, model.Receipt, error) { interrupt() }); err == nil {
+	if err := inclient.Store(c).ResubmitMany(ctx, &job, odd, func(int64, model.Receipt, error) { interrupt() }); err == nil {
 		t.Fatal("the job was not interrupted")
 	}
 	s.refused(3, words("deadletter resubmit hooks --resume"), "start a new one")
@@ -75,7 +76,7 @@ func TestAResubmitFilteredByAGoFunctionIsNotResumedForAll(t *testing.T) {
 func TestAResubmitFilterOfTheLastReleaseIsRead(t *testing.T) {
 	t.Parallel()
 	s, c := twentyDeadLetters(t)
-	job, err := c.Broker().PlanResubmit(t.Context(), "hooks")
+	job, err := inclient.Store(c).PlanResubmit(t.Context(), "hooks")
 	if err != nil {
 		t.Fatal(err)
 	}

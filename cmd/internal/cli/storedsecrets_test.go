@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -44,7 +45,7 @@ func TestChecksCountTheStoredSecretsThatTheirKeysCannotOpen(t *testing.T) {
 	misspelt := writeFile(t, "f.yaml", `{name: f, plugin_templates: [{name: "tt-*", secret_key: `+wrong+`}]}`)
 	wantContains(t, h.run("doctor", "-f", misspelt).err, "no template of the file matches "+unreadable)
 	host.end()
-	b := h.openAdmin().Client().Broker()
+	b := inclient.Store(h.openAdmin().Client())
 	was, _ := b.Deployment(t.Context(), "t-b")
 	damaged, sealed := was, was.Own.Secrets["A"]
 	damaged.Own = &model.OwnValues{Stamp: "damaged", Secrets: map[string][]byte{"A": sealed[:len(sealed)-1]}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/tier"
 	"parley/internal/testkit/waysout"
 )
@@ -28,7 +29,7 @@ func (s cli) deployToTemplate(t *testing.T, dir string) waysout.Result {
 	if r.code != 0 {
 		t.Fatalf("got %+v", r)
 	}
-	module, err := (&remoteHost{deployment: &deployment{cli: s}}).openAdmin().Client().Broker().Module(t.Context(), r.object(t)["sha256"].(string))
+	module, err := inclient.Store((&remoteHost{deployment: &deployment{cli: s}}).openAdmin().Client()).Module(t.Context(), r.object(t)["sha256"].(string))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/templates"
 	"parley/internal/testkit/redistest"
@@ -53,7 +54,7 @@ func TestASecretIsReadInItsOrdinaryFormsAndNeverShown(t *testing.T) {
 		printed += r.out + r.err + h.shows(fmt.Sprintf("plugin set t-a --secret FILE%d=file:%s", i, writeFile(t, "secret", saved)))
 	}
 	printed += h.with("KEY", secret).shows("plugin set t-a --secret VARIABLE=env:KEY")
-	d, err := h.openAdmin().Client().Broker().Deployment(t.Context(), "t-a")
+	d, err := inclient.Store(h.openAdmin().Client()).Deployment(t.Context(), "t-a")
 	if err != nil || len(d.Own.Secrets) != 9 {
 		t.Fatalf("got %+v, %v after %s", d.Own, err, printed)
 	}

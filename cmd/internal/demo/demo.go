@@ -1,9 +1,11 @@
 // Package demo shows Parley on an embedded broker: real webhooks and their dead letters, a poison message and its trace, the deploy of a fix,
 // and a cron timer. Each figure that it prints is compared with one that was counted another way, and a wrong one fails the demo.
+// For the console, the same shop then goes on with steady traffic and typical failures.
 package demo
 
 import (
 	"context"
+	_ "embed" // for the config file
 	"errors"
 	"fmt"
 	"io"
@@ -16,11 +18,10 @@ import (
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server"
 	"parley/tracing"
 )
-
-const namespace = "demo"
 
 // The names in configFile.
 const (
@@ -33,21 +34,8 @@ const (
 	triage       = "github-triage"
 )
 
-// configFile takes the folder of compiled code. The demo itself reads the queue workstations.
-const configFile = `
-host: {cache: %q, drain: 5s}
-queues:
-  - {name: hooks, max_delivery_count: 3, retry: {initial: 0s}}
-  - {name: triaged}
-  - {name: inventory, on_dead_letter: end}
-  - {name: workstations, on_dead_letter: end}
-services:
-  - {name: Workstation, queue: workstations}
-  - {name: Warehouse, queue: inventory, contracts: [DEFAULT]}
-plugins:
-  - {name: github-triage, source: github-triage.wasm, queue: hooks}
-  - {name: inventory, source: inventory.wasm, queue: inventory, config: {stock: gear-7=10, obsolete: shaft-2}}
-`
+//go:embed parley.yaml
+var configFile []byte
 
 // timeout bounds each wait. A deploy compiles a module, perhaps on a busy machine.
 const timeout = 2 * time.Minute
@@ -56,67 +44,73 @@ type demo struct {
 	story
 	client *client.Client
 	broker *redisbroker.Broker // of client
-	tree   *tracing.TreePrinter
+	spans  firstAttempts
 	server *server.Server
+	folder string // for sources and modules
 	fix    []byte // the second version of the plugin inventory
 
 	poisoned broker.Message  // the request that turns the queue OFF
 	waiting  broker.Endpoint // whose request arrives meanwhile
 }
 
-// Run prints the demo to out. cache is the folder for compiled plugins, or "" for the default. It returns an error if anything failed, or a figure was wrong.
-func Run(ctx context.Context, out io.Writer, cache string) error {
-	c, err := client.OpenEmbedded(ctx, client.Options{Namespace: namespace})
-	if err != nil {
-		return err
-	}
-	return runOn(ctx, c, out, cache)
-}
-
-// runOn closes c.
-func runOn(ctx context.Context, c *client.Client, out io.Writer, cache string) error {
+// Run prints the demo to out, and returns an error if anything failed, or a figure was wrong. cache is the folder for compiled plugins, or "" for
+// the default. If onLive is set, Run calls it after the story, and sends traffic until ctx ends.
+func Run(ctx context.Context, c *client.Client, out io.Writer, cache string, onLive func()) (err error) {
 	start := time.Now()
-	d := &demo{story: story{w: out}, client: c, broker: c.Broker(), tree: &tracing.TreePrinter{}}
-	d.tree.Attributes = []string{"parley.attempt", "parley.outcome", "parley.error"}
-	defer func() { d.note("failed to close the embedded broker", c.Close()) }()
-	folder, err := os.MkdirTemp("", "parley-demo-")
-	if err != nil {
+	d := &demo{story: story{w: out}, client: c, broker: inclient.Store(c)}
+	if d.folder, err = os.MkdirTemp("", "parley-demo-"); err != nil {
 		return fmt.Errorf("temporary folder: %w", err)
 	}
-	defer func() { d.note("failed to remove the temporary folder", os.RemoveAll(folder)) }()
-	if err := d.openHost(ctx, folder, cache); err != nil {
+	defer func() { d.note("failed to remove the temporary folder", os.RemoveAll(d.folder)) }()
+	if err := d.openHost(ctx, cache); err != nil {
 		return err
 	}
 	running, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- d.server.Run(running) }()
+	defer func() {
+		stop()
+		err = errors.Join(err, <-ended)
+	}()
 	for _, step := range []func(context.Context) error{d.webhooks, d.poison, d.trace, d.endWithError, d.deployFix, d.cronTimer, d.audit} {
-		if err = step(ctx); err != nil {
-			break
+		if err := step(ctx); err != nil {
+			return err
 		}
 	}
-	stop()
-	if err := errors.Join(err, <-ended); err != nil {
+	if err := d.conclude(time.Since(start)); err != nil {
 		return err
 	}
-	return d.conclude(time.Since(start))
+	if onLive != nil {
+		return d.goLive(ctx, onLive)
+	}
+	d.say("Next, watch live traffic in the web console: parley demo --console (in a clone: make demo DEMO=--console)")
+	return d.err
 }
 
-func (d *demo) openHost(ctx context.Context, folder, cache string) (err error) {
+func (d *demo) openHost(ctx context.Context, cache string) error {
 	d.say("Compiling three Go plugins to WebAssembly. The first run takes about a minute.")
-	if err := d.buildPlugins(ctx, folder); err != nil {
+	if err := d.buildPlugins(ctx); err != nil {
 		return err
 	}
-	file, err := config.Parse(filepath.Join(folder, "parley.yaml"), fmt.Appendf(nil, configFile, cache))
+	file, err := config.Parse(filepath.Join(d.folder, "parley.yaml"), configFile)
 	if err != nil {
 		return err
 	}
+	file.Host.Cache = cache
 	d.say("Starting a host on an embedded broker.")
 	d.server, err = server.Open(ctx, server.Options{
-		Client: d.client, Config: file, Logger: slog.New(slog.DiscardHandler), Telemetry: tracing.Options{Exporter: d.tree},
-		Getenv: func(string) string { return "" }, // OTEL_ variables must not redirect or sample the demo's spans
+		Client: d.client, Config: file, Handlers: handlers(), Logger: slog.New(slog.DiscardHandler),
+		Telemetry: tracing.PipelineOptions{Exporter: &d.spans}, Getenv: sampleEverything,
 	})
 	return err
+}
+
+// sampleEverything replaces the environment, so that every message has a full trace, and no OTEL_ variable redirects it.
+func sampleEverything(variable string) string {
+	if variable == "OTEL_TRACES_SAMPLER" {
+		return "always_on"
+	}
+	return ""
 }
 
 // audit compares all keys with the counters. It prints nothing.

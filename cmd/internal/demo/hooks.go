@@ -18,7 +18,7 @@ func (d *demo) webhooks(ctx context.Context) error {
 	messages := []broker.Outgoing{{Properties: map[string]string{"event": "push"}, Body: []byte(`{"ref": "refs/heads/main", "commi`)}}
 	routable := 0
 	for _, hook := range bodies {
-		messages = append(messages, broker.Outgoing{Properties: map[string]string{"event": hook.event}, Body: hook.body})
+		messages = append(messages, hook.message())
 		if hook.repository != "" {
 			routable++
 		}

@@ -15,6 +15,7 @@ import (
 // TestTheStoryNeedsTheLeastRights tells it on a real server, as a user who may do exactly what Parley says that it needs.
 func TestTheStoryNeedsTheLeastRights(t *testing.T) {
 	tier.Slow(t)
+	const namespace = "demo"
 	s := redistest.Start(t)
 	opt := redisbroker.Options{URL: s.URL(), Namespace: namespace}
 	rights, err := redisbroker.LeastRights(opt)
@@ -26,8 +27,9 @@ func TestTheStoryNeedsTheLeastRights(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer c.Close()
 	var out bytes.Buffer
-	if err := runOn(t.Context(), c, &out, compiled.Dir()); err != nil {
+	if err := Run(t.Context(), c, &out, compiled.Dir(), nil); err != nil {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 	if refused := s.Client(t).ACLLog(t.Context(), 10).Val(); len(refused) != 0 {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"parley/broker"
 	"parley/internal/plugin/pluginbuild"
 	"parley/plugins/examples"
 )
@@ -24,24 +25,30 @@ const (
 	fixedLines  = `u.Log(sdk.Info, fmt.Sprint("obsolete part: ", r.Part)); return answer(u, m, reply{Part: r.Part})`
 )
 
-// buildPlugins writes the modules of configFile into folder, and sets d.fix.
-func (d *demo) buildPlugins(ctx context.Context, folder string) (err error) {
+// The canary of the plugin github-triage accepts the webhooks that the stable version dead-letters.
+const (
+	stableLine = `if hook.Repository.FullName == "" {`
+	canaryLine = `if hook.Repository.FullName == "" && event == "" {`
+)
+
+// buildPlugins writes the modules of configFile into d.folder, and sets d.fix.
+func (d *demo) buildPlugins(ctx context.Context) (err error) {
 	for _, name := range []string{triage, inventory} {
-		module, err := d.build(ctx, folder, name, name, strings.NewReplacer())
+		module, err := d.build(ctx, name, name, strings.NewReplacer())
 		if err == nil {
-			err = os.WriteFile(filepath.Join(folder, name+".wasm"), module, 0o600)
+			err = os.WriteFile(filepath.Join(d.folder, name+".wasm"), module, 0o600)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	d.fix, err = d.build(ctx, folder, inventory, "inventory-fixed", strings.NewReplacer(failingLine, fixedLines))
+	d.fix, err = d.build(ctx, inventory, "inventory-fixed", strings.NewReplacer(failingLine, fixedLines))
 	return err
 }
 
 // build compiles an embedded example, after the edits.
-func (d *demo) build(ctx context.Context, folder, example, name string, edits *strings.Replacer) ([]byte, error) {
-	start, work := time.Now(), filepath.Join(folder, name)
+func (d *demo) build(ctx context.Context, example, name string, edits *strings.Replacer) ([]byte, error) {
+	start, work := time.Now(), filepath.Join(d.folder, name)
 	source, err := examples.Sources.ReadFile(example + "/main.go")
 	if err != nil {
 		return nil, err
@@ -94,4 +101,8 @@ func readWebhooks() ([]webhook, error) {
 		}
 		all = append(all, w)
 	}
+}
+
+func (w webhook) message() broker.Outgoing {
+	return broker.Outgoing{Properties: map[string]string{"event": w.event}, Body: w.body}
 }

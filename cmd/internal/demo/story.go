@@ -53,6 +53,5 @@ func (s *story) conclude(took time.Duration) error {
 		return fmt.Errorf("%d of %d checks failed: %s", len(s.wrong), s.checked, strings.Join(s.wrong, "; "))
 	}
 	s.head("All %d checks passed in %.1f s.", s.checked, took.Seconds())
-	s.say("Next, watch live traffic in the web console: parley demo --console (in a clone: make demo DEMO=--console)")
 	return s.err
 }

@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/caller"
 )
 
@@ -40,7 +41,7 @@ func (l *Layer) maySendWithoutOwner(ctx context.Context, queue string) error {
 	if err := l.AuthorizeEnqueue(ctx, p, api.PermissionSend, queue); err != nil || p.JobOwner() == "" {
 		return err
 	}
-	if q, err := l.client.Broker().QueueSettings(ctx, queue); err != nil || !q.Jobs.On() {
+	if q, err := inclient.Store(l.client).QueueSettings(ctx, queue); err != nil || !q.Jobs.On() {
 		return err
 	}
 	return broker.ErrForbidden.With("with the role send, start a job on %s with parley job start, which makes it the token's own", queue)

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/internal/config/hostsettings"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/caller"
 )
 
@@ -22,7 +23,7 @@ func (l *Layer) Wiring(ctx context.Context) (Wiring, error) {
 	if err := p.CheckRole(api.PermissionRead); err != nil {
 		return Wiring{}, err
 	}
-	hosts, err := l.client.Broker().ListHosts(ctx)
+	hosts, err := inclient.Store(l.client).ListHosts(ctx)
 	w := Wiring{Grants: map[string][]string{}}
 	for _, host := range hosts {
 		for _, m := range host.Monitors {
@@ -36,7 +37,7 @@ func (l *Layer) Wiring(ctx context.Context) (Wiring, error) {
 	if err != nil || !p.Unscoped() {
 		return w, err
 	}
-	stored, err := l.client.Broker().HostSettings(ctx)
+	stored, err := inclient.Store(l.client).HostSettings(ctx)
 	w.Webhooks = hostsettings.Webhooks(hostsettings.Decode(stored))
 	return w, err
 }

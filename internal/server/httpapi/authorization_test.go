@@ -11,6 +11,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/workernote"
 	"parley/internal/server/httpapi"
@@ -106,12 +107,12 @@ func TestEveryRouteEnforcesRolesAndScopes(t *testing.T) {
 	x.want(201, "POST /v1/queues/shop/messages", "secret", "Parley-Message-Id: m1")
 	x.want(201, "POST /v1/queues/shop-web/messages", "secret", "Parley-Message-Id: m1")
 	x.want(200, "PUT /v1/queues/shop-small/status", `{"status":"disabled"}`)
-	must(t, x.client.Broker().PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "shop-stock", Plugin: "p"}}}, time.Hour))
+	must(t, inclient.Store(x.client).PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "shop-stock", Plugin: "p"}}}, time.Hour))
 	handle := x.want(201, "POST /v1/dialogs", completions["beginDialog"].body).get("conversation_handle")
 	x.deadLetter("shop", "secret", "Bad")
 	x.want(200, "POST /v1/apply", "{name: jobs, queues: [{name: shop-jobs, jobs: {}}]}")
 	x.want(201, "POST /v1/queues/shop-jobs/jobs", "secret")
-	x.client.Broker().NoteWorker(workernote.Note{Queue: "shop-stock", Name: "w", IsPoll: true, Wait: 5 * time.Minute})
+	inclient.Store(x.client).NoteWorker(workernote.Note{Queue: "shop-stock", Name: "w", IsPoll: true, Wait: 5 * time.Minute})
 	redistest.Eventually(t, "the worker", func() bool { return strings.Contains(x.do("GET /v1/workers", "").text, "shop") })
 	action := x.want(202, "POST /v1/deadletters/resubmit?queue=shop&reason=None", "").get("id")
 	fill := strings.NewReplacer("{action}", action, "{queue}", "shop", "{topic}", "shop-news", "{sequence_number}", "999", "{lock_token}", "none", "{handle}", handle,
@@ -224,11 +225,11 @@ func TestATransferDeadLetterIsResubmittedOnlyIntoTheScope(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	x.want(201, "POST /v1/queues/shop/messages", "a")
-	got, err := x.client.Broker().Receive(t.Context(), "shop", model.ReceiveOptions{})
+	got, err := inclient.Store(x.client).Receive(t.Context(), "shop", model.ReceiveOptions{})
 	must(t, err)
 	x.want(200, "PUT /v1/queues/bank/status", `{"status":"disabled"}`)
 	send := model.Effect{Kind: model.EffectSendTo, Queue: "bank", Message: broker.Outgoing{Body: []byte("for the bank")}}
-	_, err = x.client.Broker().Settle(t.Context(), "shop", got[0].Token, model.Settlement{Unit: got[0].Unit, Effects: []model.Effect{send}})
+	_, err = inclient.Store(x.client).Settle(t.Context(), "shop", got[0].Token, model.Settlement{Unit: got[0].Unit, Effects: []model.Effect{send}})
 	must(t, err)
 	x.want(200, "PUT /v1/queues/bank/status", `{"status":"active"}`)
 	const resubmit = "POST /v1/queues/shop%2F$Transfer%2F$DeadLetterQueue/deadletters/1/resubmit"

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server/httpapi"
 )
 
@@ -30,7 +31,7 @@ func TestACallThatCannotBeAnsweredFailsPromptly(t *testing.T) {
 	fails("the handler threw", func(lock string) { x.want(200, lock+"/abandon", `{"description":"the handler threw"}`) })
 	fails("off", func(lock string) {
 		x.want(200, lock+"/release", "")
-		must(t, x.client.Broker().SetStatus(t.Context(), "shop-stock", broker.QueueOff))
+		must(t, inclient.Store(x.client).SetStatus(t.Context(), "shop-stock", broker.QueueOff))
 	})
 	x.rejects(409, "QueueDisabled", "nothing was sent", call, "later")
 	x.want(200, "PUT /v1/queues/shop-stock/status", `{"status":"active"}`)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server/httpapi"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -102,7 +103,7 @@ func (x *rig) sendMany(n int, message func(i int) api.Outgoing) {
 	for i := range messages {
 		messages[i] = message(i + 1)
 	}
-	_, err := x.client.Broker().Send(x.t.Context(), "shop", messages...)
+	_, err := inclient.Store(x.client).Send(x.t.Context(), "shop", messages...)
 	must(x.t, err)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"parley/admin"
 	"parley/api"
 	"parley/internal/server/httpapi/internal/param"
 )
@@ -80,6 +79,5 @@ func (h *Handler) replay(ctx context.Context, c *call, in *replayInput) (api.Rep
 	if len(c.body) > 0 {
 		req.Module = c.body
 	}
-	replayed, err := h.admin.ReplayDeadLetter(ctx, req, admin.ReplayOptions{})
-	return replayed.Replay, err
+	return h.admin.ReplayDeadLetter(ctx, req, "")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server/httpapi"
 )
 
@@ -15,7 +16,7 @@ func TestADeletionEndsWhatANarrowedTokenHasOpen(t *testing.T) {
 	answered := make(chan *response)
 	go func() { answered <- worker.do("POST /v1/queues/shop/receive?wait=60s", "") }()
 	x.awaitPoll("shop")
-	must(t, x.client.Broker().DeleteQueue(t.Context(), "shop-small"))
+	must(t, inclient.Store(x.client).DeleteQueue(t.Context(), "shop-small"))
 	x.equal("the status, which clients retry", fmt.Sprint((<-answered).StatusCode), "503")
 	worker.want(403, "POST /v1/queues/shop-small/receive", "")
 }

@@ -66,7 +66,7 @@ type Limits struct {
 	BodyTimeout time.Duration // to read a request body
 }
 
-// Observer measures requests. *tracing.Telemetry implements it. If it has the method ObserveRejectedWebhook(webhook, reason string), that is
+// Observer measures requests. *tracing.Pipeline implements it. If it has the method ObserveRejectedWebhook(webhook, reason string), that is
 // called for each rejected delivery.
 type Observer interface {
 	// ObserveRequest is called with each request and its route pattern, and end with its status. It may replace the traceparent header.

@@ -8,6 +8,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"parley/api"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/server/httpapi/internal/param"
 )
 
@@ -93,7 +94,7 @@ func (h *Handler) tryPlugin(ctx context.Context, c *call, in *optionalBody[testR
 	}
 	m := api.Outgoing{MessageID: r.MessageID, SessionID: r.SessionID, Type: r.MessageType, Properties: r.Properties, Body: append(r.BodyBase64, r.Body...)}
 	m.ContentType = r.ContentType
-	result, err := h.admin.TryPlugin(ctx, api.TryRequest{Plugin: c.param("plugin"), Version: r.Version, Message: m, State: r.State, LiveHTTP: r.LiveHTTP})
+	result, err := inadmin.Of(h.admin).TryPlugin(ctx, api.TryRequest{Plugin: c.param("plugin"), Version: r.Version, Message: m, State: r.State, LiveHTTP: r.LiveHTTP})
 	return result.Replay, err
 }
 

@@ -11,13 +11,14 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/diagnose/activity"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server/httpapi"
 )
 
 // failOnce records a failed attempt of the plugin p that logged its message's id.
 func (x *rig) failOnce(queue, id string) {
-	r := activity.Start(activity.Options{Store: x.client.Broker().Activity(), Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.Default()})
+	r := activity.Start(activity.Options{Store: inclient.Store(x.client).Activity(), Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.Default()})
 	p, inv := r.Plugin("p", queue), &host.Invocation{Queue: queue, Attempt: 1, Unit: &model.Unit{Messages: []broker.Message{{MessageID: id}}}}
 	p.Logged(inv, host.LogLine{Stream: "log", Text: id})
 	p.Ended(inv, &host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailReason: "Bad"}})
@@ -28,7 +29,7 @@ func TestPluginLogsAreFilteredAndScoped(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	// The report has no limits.
-	must(t, x.client.Broker().PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "shop", Plugin: "p"}}}, time.Hour))
+	must(t, inclient.Store(x.client).PublishHost(t.Context(), model.HostReport{Name: "h", Monitors: []model.MonitorReport{{Queue: "shop", Plugin: "p"}}}, time.Hour))
 	x.failOnce("bank", "b1") // the plugin read another queue before
 	x.failOnce("shop", "s1")
 	const logs = "GET /v1/plugins/p/logs"

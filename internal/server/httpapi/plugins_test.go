@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server/httpapi"
 )
@@ -34,7 +35,7 @@ func TestADeployThatHostsRefuseFails(t *testing.T) {
 		if refusal != "" {
 			m.Refused = digest
 		}
-		must(t, x.client.Broker().PublishHost(t.Context(), model.HostReport{Name: host, Monitors: []model.MonitorReport{m}}, time.Hour))
+		must(t, inclient.Store(x.client).PublishHost(t.Context(), model.HostReport{Name: host, Monitors: []model.MonitorReport{m}}, time.Hour))
 	}
 	const deploy = "POST /v1/plugins/p/versions?allow=true&wait=1ms"
 	report("a", "old", "no grant")

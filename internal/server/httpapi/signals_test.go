@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server/httpapi"
 )
 
@@ -22,7 +23,7 @@ func TestAWebhookSignalsOnlyItsEvents(t *testing.T) {
 	} {
 		x.want(status, "POST /hooks/pay", body, "X-Signature: "+hex.EncodeToString(mac("key", body)))
 	}
-	if info, err := x.client.Broker().Queue(t.Context(), "shop-reports"); err != nil || info.Counts.Total != 1 {
+	if info, err := inclient.Store(x.client).Queue(t.Context(), "shop-reports"); err != nil || info.Counts.Total != 1 {
 		t.Errorf("got %+v, %v, want one signal", info.Counts, err)
 	}
 }
@@ -36,7 +37,7 @@ func TestAWebhookSignalsTheJobThatItsBodyNames(t *testing.T) {
 	signed := func(body string) string { return "X-Signature: " + hex.EncodeToString(mac("key", body)) }
 	naming := func(id string) string { return `{"items": [{"order": ` + id + ` }]}` }
 	counts := func() broker.Counts {
-		info, err := x.client.Broker().Queue(t.Context(), "shop-reports")
+		info, err := inclient.Store(x.client).Queue(t.Context(), "shop-reports")
 		must(t, err)
 		return info.Counts
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/workernote"
 	"parley/internal/server/httpapi/internal/param"
 	"parley/internal/workflow"
@@ -33,7 +34,7 @@ type taskRoutes struct {
 }
 
 func (h *Handler) workflowTaskRoutes() {
-	g, routes := group{h, "receive"}, taskRoutes{h, h.client.WorkflowTasks()}
+	g, routes := group{h, "receive"}, taskRoutes{h, inclient.Of(h.client).WorkflowTasks()}
 	routes.tasks.Engine.Warn = h.options.Logger.Warn
 	add(g, "POST /v1/queues/{queue}/tasks", route{
 		id: "receiveTasks", summary: "Receive workflow tasks under a lock", need: api.PermissionListen, scope: scopeDeadLetter, waits: true,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/server/httpapi"
 )
@@ -107,7 +108,7 @@ func TestAPlanIsSetAndRemovedOverHTTP(t *testing.T) {
 func TestUsageIsSelectedAndPaged(t *testing.T) {
 	t.Parallel()
 	x := newTemplateRig(t)
-	must(t, x.client.Broker().Activity().AddUsage(t.Context(), "w", 1, []model.PluginUsage{{Plugin: "t-b", Messages: 2}, {Plugin: "t-a", Messages: 1}}))
+	must(t, inclient.Store(x.client).Activity().AddUsage(t.Context(), "w", 1, []model.PluginUsage{{Plugin: "t-b", Messages: 2}, {Plugin: "t-a", Messages: 1}}))
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	list := "GET /v1/usage?from=" + yesterday
 	first := x.want(200, list+"&limit=1", "")

@@ -13,6 +13,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/server/httpapi"
 )
 
@@ -111,7 +112,7 @@ func TestAPurgedDeliveryCanBeDeliveredAgain(t *testing.T) {
 			x.equal("after the deletion", waiting(), "0")
 			deliverTwice()
 			x.equal("after the redelivery", waiting(), "1")
-			if audit, err := x.client.Broker().Audit(t.Context()); err != nil || len(audit.Differences) > 0 {
+			if audit, err := inclient.Store(x.client).Audit(t.Context()); err != nil || len(audit.Differences) > 0 {
 				t.Errorf("the audit: %+v, %v", audit, err)
 			}
 		})
@@ -157,7 +158,7 @@ func TestATokenHolderCannotSuppressADelivery(t *testing.T) {
 func TestADeliveryWaitsInAQueueThatIsOff(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, hooks())
-	must(t, x.client.Broker().SetStatus(t.Context(), "shop", broker.QueueOff))
+	must(t, inclient.Store(x.client).SetStatus(t.Context(), "shop", broker.QueueOff))
 	x.rejects(409, "QueueDisabled", "off", sendToShop, "a")
 	x.want(201, "POST /hooks/gh", "b", github("new", "d1", "b")...)
 	x.want(200, "PUT /v1/queues/shop/status", `{"status":"active"}`)

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/workernote"
 )
 
@@ -93,7 +94,7 @@ func (w worker) note(ctx context.Context, note workernote.Note) {
 	if w.name == "" {
 		return
 	}
-	b := w.call.h.client.Broker()
+	b := inclient.Store(w.call.h.client)
 	note.Queue, note.Name, note.Client, note.Running, note.Silence = w.call.entity(), w.name, w.client, w.running, workerGrace
 	if w.running != 0 && !note.HasLeft { // a lock is renewed by half of its duration, also while a handler blocks Node's event loop
 		if q, err := b.QueueSettings(ctx, broker.ParsePath(note.Queue).Entity); err == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/workernote"
 	"parley/internal/server/httpapi"
 	"parley/internal/testkit/redistest"
@@ -246,7 +247,7 @@ func TestAQueueNamesOnlyFiveWorkers(t *testing.T) {
 	t.Parallel()
 	x := newRig(t, httpapi.Options{})
 	for i := range 250 {
-		x.client.Broker().NoteWorker(workernote.Note{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
+		inclient.Store(x.client).NoteWorker(workernote.Note{Queue: "shop", Name: fmt.Sprint(i), IsPoll: true, Wait: time.Minute})
 	}
 	redistest.Eventually(t, "all workers", func() bool {
 		workers, _ := x.admin.Workers(t.Context())

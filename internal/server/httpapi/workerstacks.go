@@ -10,6 +10,7 @@ import (
 
 	"parley/admin"
 	"parley/api"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
@@ -35,7 +36,7 @@ func (h *Handler) keepStacks(ctx context.Context, c *call, stacks stackTraces) (
 		return func() {}
 	}
 	path := c.entity()
-	held, _ := h.client.Broker().Locked(ctx, path, slices.Collect(maps.Keys(stacks)))
+	held, _ := inclient.Store(h.client).Locked(ctx, path, slices.Collect(maps.Keys(stacks)))
 	return func() {
 		asHost := admin.WithPrincipal(ctx, api.Principal{Name: "host", Role: api.RoleManage}) // the lock token is the worker's authority
 		for _, d := range held {

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/server/httpapi"
 	"parley/internal/testkit/tier"
 	"parley/server/console"
@@ -95,9 +95,9 @@ func TestEveryWriteAgreesForEveryRoleAndScope(t *testing.T) {
 	x.deadLetter("shop-later", "a", "Bad")
 	x.want(200, "POST /v1/apply", `{name: more, queues: [{name: shop-later, forward_to: bank}], schedules: [{name: leaking, cron: "0 2 * * *", queue: shop-relay}]}`)
 	x.want(200, "POST /v1/apply", `{name: jobs, queues: [{name: shop-reports, jobs: {}}], plugin_templates: [{name: "t-*"}]}`)
-	x.admin.LoadForTest = func(context.Context, string, string, func(*admin.TestVersion) error) error {
+	inadmin.Of(x.admin).UseTestLoader(func(context.Context, string, string, func(*inadmin.TestVersion) error) error {
 		return broker.ErrUnknownEntity
-	}
+	})
 	handler, err := console.New(console.Options{Admin: x.admin})
 	must(t, err)
 	t.Cleanup(handler.Close)

@@ -6,12 +6,13 @@ import (
 	"iter"
 	"strings"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/caller"
 	"parley/internal/plugin/deploy"
@@ -46,7 +47,7 @@ func (l local) Namespace(context.Context) (string, error) { return l.Client().Na
 
 // Target needs no permission, like Namespace: every caller must be able to check where it is.
 func (l local) Target(ctx context.Context, redisID string) (hostsettings.Target, error) {
-	stored, err := l.Client().Broker().HostSettings(ctx)
+	stored, err := inclient.Store(l.Client()).HostSettings(ctx)
 	return hostsettings.TargetOf(hostsettings.Decode(stored), redisID), err
 }
 
@@ -54,7 +55,7 @@ func (l local) PendingSettings(ctx context.Context, file hostsettings.Report) ([
 	if err := mayManageAll(ctx); err != nil {
 		return nil, err
 	}
-	stored, err := l.Client().Broker().HostSettings(ctx)
+	stored, err := inclient.Store(l.Client()).HostSettings(ctx)
 	hosts := hostsettings.Decode(stored)
 	lines := hostsettings.Pending(file, hosts)
 	for _, queue := range hostsettings.QueuesLeft(file, hosts) {
@@ -72,7 +73,7 @@ func (l local) PendingSettings(ctx context.Context, file hostsettings.Report) ([
 
 // workOn returns "" for a queue that is empty or cannot be read.
 func (l local) workOn(ctx context.Context, queue string) string {
-	b := l.Client().Broker()
+	b := inclient.Store(l.Client())
 	q, err := b.Queue(ctx, queue)
 	if err != nil || q.ForwardTo != "" {
 		return ""
@@ -168,7 +169,7 @@ func (l local) UpgradeJobs(ctx context.Context, req api.UpgradeRequest, configur
 	if configured == nil {
 		return l.Admin.UpgradeJobs(ctx, req, l.cacheDir(), report)
 	}
-	return l.UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
+	return inadmin.Of(&l).UpgradeJobsWith(ctx, req, func(module []byte) (guest.Options, error) {
 		m, err := manifest.Of(module)
 		if err != nil {
 			return guest.Options{}, err
@@ -189,39 +190,39 @@ func (l local) Deployment(ctx context.Context, plugin string) (model.Deployment,
 	if err := mayManageAll(ctx); err != nil {
 		return model.Deployment{}, err
 	}
-	return l.Client().Broker().Deployment(ctx, plugin)
+	return inclient.Store(l.Client()).Deployment(ctx, plugin)
 }
 
 func (l local) ModuleReferences(ctx context.Context) ([]model.ModuleReference, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return nil, err
 	}
-	return l.Client().Broker().ModuleReferences(ctx)
+	return inclient.Store(l.Client()).ModuleReferences(ctx)
 }
 
 func (l local) Module(ctx context.Context, digest string) ([]byte, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return nil, err
 	}
-	return l.Client().Broker().Module(ctx, digest)
+	return inclient.Store(l.Client()).Module(ctx, digest)
 }
 
 func (l local) StoreModule(ctx context.Context, code []byte) (string, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return "", err
 	}
-	return l.Client().Broker().StoreModule(ctx, code)
+	return inclient.Store(l.Client()).StoreModule(ctx, code)
 }
 
 func (l local) ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error) {
 	if err := mayManageAll(ctx); err != nil {
 		return model.Deployment{}, err
 	}
-	return l.Client().Broker().ChangeDeployment(ctx, was, to)
+	return inclient.Store(l.Client()).ChangeDeployment(ctx, was, to)
 }
 
-func (l local) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest) (admin.Replayed, error) {
-	return l.Admin.ReplayDeadLetter(ctx, req, admin.ReplayOptions{CacheDir: l.cacheDir()})
+func (l local) ReplayDeadLetter(ctx context.Context, req api.ReplayRequest) (inadmin.Replayed, error) {
+	return inadmin.Of(l.Admin).ReplayWith(ctx, req, inadmin.ReplayOptions{CacheDir: l.cacheDir()})
 }
 
 func (l local) Trace(ctx context.Context, req api.TraceRequest) ([]api.TraceStep, error) {
@@ -243,4 +244,8 @@ func (l local) Audit(ctx context.Context, queues []string) (broker.AuditReport, 
 
 func (l local) Repair(ctx context.Context, queues []string) (broker.AuditReport, error) {
 	return l.Layer.Repair(ctx, queues...)
+}
+
+func (l local) tryPlugin(ctx context.Context, req api.TryRequest) (inadmin.Replayed, error) {
+	return inadmin.Of(l.Admin).TryPlugin(ctx, req)
 }

@@ -174,7 +174,7 @@ func (u *UseCases) bindings(l local) []Handler {
 		bind("PlanDeletePlugin", in1out1(&u.PlanDeletePlugin, l.PlanDeletePlugin)),
 		bind("DeletePlugin", in1out0(&u.DeletePlugin, l.DeletePlugin), changes, recorded),
 		bind("ReplayDeadLetter", in1out1(&u.ReplayDeadLetter, l.ReplayDeadLetter), largeForManage),
-		bind("TryPlugin", in1out1(&u.TryPlugin, l.TryPlugin), recorded),
+		bind("TryPlugin", in1out1(&u.TryPlugin, l.tryPlugin), recorded),
 		bind("PluginUsage", in1out1(&u.PluginUsage, l.PluginUsage)),
 
 		bind("Hosts", in0out1(&u.Hosts, l.Hosts)),

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config/hostsettings"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/caller"
 )
@@ -34,7 +35,7 @@ func (l local) PlanRelease(ctx context.Context, p Project) (plan ProjectPlan, er
 	if plan.Release, err = l.Admin.PlanRelease(ctx, p.Release); err != nil {
 		return ProjectPlan{}, err
 	}
-	b, isManager := l.Client().Broker(), mayManageAll(ctx) == nil
+	b, isManager := inclient.Store(l.Client()), mayManageAll(ctx) == nil
 	stored, err := b.HostSettings(ctx)
 	hosts := hostsettings.Decode(stored)
 	var mayKnow func(plugin string) bool

@@ -3,11 +3,11 @@ package remote
 import (
 	"context"
 
-	"parley/admin"
 	"parley/api"
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/model"
 )
 
@@ -143,8 +143,8 @@ type UseCases struct {
 	SetPluginValues  func(context.Context, api.PluginValuesRequest) (api.PluginValues, error)
 	PlanDeletePlugin func(context.Context, string) (api.PluginDeletion, error)
 	DeletePlugin     func(context.Context, string) error
-	ReplayDeadLetter func(context.Context, api.ReplayRequest) (admin.Replayed, error)
-	TryPlugin        func(context.Context, api.TryRequest) (admin.Replayed, error)
+	ReplayDeadLetter func(context.Context, api.ReplayRequest) (inadmin.Replayed, error)
+	TryPlugin        func(context.Context, api.TryRequest) (inadmin.Replayed, error)
 	PluginUsage      func(context.Context, api.UsageRequest) (api.UsagePage, error)
 
 	Hosts              func(context.Context) ([]api.Host, error)

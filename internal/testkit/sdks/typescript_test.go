@@ -25,6 +25,7 @@ import (
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/postgres"
 	"parley/internal/testkit/pgtest"
+	"parley/internal/testkit/spantext"
 	"parley/tracing"
 )
 
@@ -104,8 +105,8 @@ func (stock) Retained(_ context.Context, handle string) (kept []model.RetainedMe
 // traced returns the spans of an attempt that rolled back, as text.
 func traced(t *testing.T, r host.Result) string {
 	t.Helper()
-	printer := &tracing.TreePrinter{}
-	telemetry, err := tracing.Setup(t.Context(), tracing.Options{Exporter: printer, SpansOnly: true})
+	printer := &spantext.TreePrinter{}
+	telemetry, err := tracing.NewPipeline(t.Context(), tracing.PipelineOptions{Exporter: printer, SpansOnly: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
@@ -344,7 +345,7 @@ func TestAWorkersDialogNeedsTheServicesQueueInScope(t *testing.T) {
 	x.config = warehouseConfig
 	x.host(nil, x.warehouse())
 	x.start("o", "1")
-	dispatcher := x.client.WorkflowTasks()
+	dispatcher := inclient.Of(x.client).WorkflowTasks()
 	tasks, _, err := dispatcher.Receive(x.ctx, "in", 1, 1, time.Minute)
 	x.check(err)
 	send := workflow.TaskCall{Kind: "step", Name: abi.DialogPrefix + "1:stock", Data: `{"service": "Warehouse", "contract": "Stock"}`}

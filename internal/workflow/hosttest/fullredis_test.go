@@ -10,6 +10,7 @@ import (
 
 	"parley"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/workflow"
 	"parley/sdk/flow"
@@ -108,7 +109,7 @@ func TestAFullRedisGivesAWorkerNoNewWorkflow(t *testing.T) {
 		x.start(fmt.Sprint(i), "null")
 	}
 	x.setLimit(1)
-	worker, begun := x.client.WorkflowTasks(), 0
+	worker, begun := inclient.Of(x.client).WorkflowTasks(), 0
 	reply := func(token string, reply workflow.TaskReply) workflow.Task {
 		task, err := worker.Reply(x.ctx, "in", token, &reply, func(string) error { return nil })
 		x.check(err)

@@ -11,6 +11,7 @@ import (
 	"parley"
 	"parley/api"
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/convert"
 	"parley/sdk/flow"
@@ -106,7 +107,7 @@ func TestAWorkflowThatNeverReadsWhatItAwaitsDoesNotStartItselfForEver(t *testing
 	}
 	jobs := 0
 	for ; jobs < 10; jobs++ {
-		locked, err := x.client.Broker().ReceiveWorkflows(x.ctx, "in", 1, 0)
+		locked, err := inclient.Store(x.client).ReceiveWorkflows(x.ctx, "in", 1, 0)
 		if x.check(err); len(locked) == 0 {
 			break
 		}

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/plugin/cases"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/tier"
@@ -63,9 +64,9 @@ func TestAFinishedJobRunsAgainFromItsRecord(t *testing.T) {
 		}))
 	}
 
-	other := admin.ReplayOptions{CacheDir: compiled.Dir(), Load: func(string) ([]byte, guest.Options, error) { return module(x, 'B'), guest.Options{}, nil }}
+	other := inadmin.ReplayOptions{CacheDir: compiled.Dir(), Load: func(string) ([]byte, guest.Options, error) { return module(x, 'B'), guest.Options{}, nil }}
 	for id, differs := range map[string]bool{"dialog": true, "plain": true, "signalled": false} { // the last has its result from steps
-		replayed, err := a.ReplayDeadLetter(x.ctx, api.ReplayRequest{Path: "in", JobID: id}, other)
+		replayed, err := inadmin.Of(a).ReplayWith(x.ctx, api.ReplayRequest{Path: "in", JobID: id}, other)
 		if x.check(err); (len(replayed.Differences) > 0) != differs || differs && replayed.Result != `"B"` || len(replayed.NotRecorded) == 0 {
 			t.Errorf("%s on another version: %+v", id, replayed.Replay)
 		}

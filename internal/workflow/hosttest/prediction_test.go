@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/workflow"
 )
@@ -46,7 +47,7 @@ func newStepper(t *testing.T) (*rig, *stepper) {
 	x := newRig(t)
 	x.host()
 	x.start("j", "1")
-	s := &stepper{TaskBroker: x.client.Broker(), x: x, host: x.client.WorkflowTasks()}
+	s := &stepper{TaskBroker: inclient.Store(x.client), x: x, host: inclient.Of(x.client).WorkflowTasks()}
 	s.host.Broker = s
 	tasks, _, err := s.host.Receive(x.ctx, "in", 1, 1, time.Minute)
 	x.check(err)
@@ -104,7 +105,7 @@ func TestAReplyMeetsWhatHappenedDuringItsStep(t *testing.T) {
 	t.Run("the same reply on another host", func(t *testing.T) {
 		x, s := newStepper(t)
 		other := *s
-		other.host = x.client.WorkflowTasks()
+		other.host = inclient.Of(x.client).WorkflowTasks()
 		other.host.Broker = &other
 		x.check(other.reply("step"))
 		x.equal("stale", errors.Is(s.reply("step"), workflow.ErrStale), true)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley"
+	"parley/internal/hidden/inclient"
 	"parley/internal/testkit/redistest"
 	"parley/internal/workflow"
 )
@@ -21,7 +22,7 @@ func TestAWorkersWorkflowSnoozesOnlyIfItNamesItsDelay(t *testing.T) {
 		x := rigOn(t, parley.Options{URL: redis.URL()})
 		x.host()()
 		x.start("j", "1")
-		host, step := x.client.WorkflowTasks(), []workflow.TaskCall{{Kind: "step", Name: "a"}}
+		host, step := inclient.Of(x.client).WorkflowTasks(), []workflow.TaskCall{{Kind: "step", Name: "a"}}
 		postpone := func(attempt int, delay *int64) {
 			tasks, _, err := host.Receive(x.ctx, "in", 1, 10, time.Minute)
 			x.check(err)

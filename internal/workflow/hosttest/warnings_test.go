@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/internal/hidden/inclient"
 	"parley/internal/workflow"
 )
 
@@ -13,7 +14,7 @@ func warningsOfFirstStep(t *testing.T, input string, failure *workflow.TaskFailu
 	x := newRig(t)
 	x.host()()
 	x.start("j", input)
-	host := x.client.WorkflowTasks()
+	host := inclient.Of(x.client).WorkflowTasks()
 	host.Engine.Warn = func(message string, _ ...any) { warnings += message + "\n" }
 	tasks, _, err := host.Receive(x.ctx, "in", 1, 10, time.Minute)
 	x.check(err)

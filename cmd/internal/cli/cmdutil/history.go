@@ -4,6 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 )
 
@@ -43,12 +45,12 @@ func (c *Connector) openHistory(f *config.File, b *Connection) (closeAll func(),
 		} else if err != nil {
 			return closeAll, err
 		}
-		db, err := postgres.Open(b.Client.Broker(), opt)
+		db, err := postgres.Open(inclient.Store(b.Client), opt)
 		if err != nil {
 			return closeAll, err
 		}
 		databases = append(databases, db)
 	}
-	b.Admin = b.Admin.WithHistory(databases...)
+	inadmin.Of(b.Admin).UseDatabases(databases...)
 	return closeAll, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/caller"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/authorized"
@@ -107,7 +108,7 @@ func (c *Connector) open(ctx context.Context, opt ConnectOptions) (*Link, error)
 		if err != nil {
 			return nil, err
 		}
-		if err := b.Client.Broker().RequireMigrated(ctx); err != nil && !c.Settings.allowsEarlierFormat {
+		if err := inclient.Store(b.Client).RequireMigrated(ctx); err != nil && !c.Settings.allowsEarlierFormat {
 			b.Close()
 			return nil, err
 		}

@@ -7,6 +7,8 @@ import (
 
 	"parley/admin"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/diagnose/observe"
+	"parley/internal/hidden/inclient"
 	"parley/internal/system/buildinfo"
 	"parley/tracing"
 )
@@ -19,13 +21,13 @@ const telemetryPatience = 5 * time.Second
 // OpenTelemetry say where spans go. end exports them.
 func (c *Connector) traced(ctx context.Context, b *Connection) (end func(), err error) {
 	log := slog.New(term.LogHandler(c.Out.Stderr, slog.LevelInfo, c.Settings.JSON()))
-	tel, err := tracing.Setup(ctx, tracing.Options{
-		Namespace: b.Opt.Namespace, Log: log, Version: buildinfo.Current().String(), Getenv: c.Settings.Getenv, SpansOnly: true, NoRetry: true, GlobalErrorHandler: true, Keep: b.Client.Broker().KeepSteps,
+	tel, err := tracing.NewPipeline(ctx, tracing.PipelineOptions{
+		Namespace: b.Opt.Namespace, Log: log, Version: buildinfo.Current().String(), Getenv: c.Settings.Getenv, SpansOnly: true, NoRetry: true, GlobalErrorHandler: true, Keep: inclient.Store(b.Client).KeepSteps,
 	})
 	if err != nil {
 		return nil, err
 	}
-	b.Client = b.Client.WithTelemetry(tel)
+	b.Client = b.Client.WithTelemetry(observe.By(tel))
 	b.Admin = admin.New(b.Client)
 	return func() {
 		ctx, cancel := context.WithTimeout(context.Background(), telemetryPatience)

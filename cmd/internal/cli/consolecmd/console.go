@@ -17,7 +17,6 @@ import (
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
-	"parley/cmd/internal/demo/livedemo"
 	"parley/server/console"
 )
 
@@ -95,13 +94,8 @@ func (l *Local) listen(cmd *cobra.Command, a *admin.Admin) (serve func(context.C
 	return serve, "http://" + listener.Addr().String() + handler.LoginPath(user), nil
 }
 
-// RunDemo is parley demo --console.
-func (l *Local) RunDemo(cmd *cobra.Command) error {
-	c, err := client.OpenEmbedded(cmd.Context(), client.Options{Namespace: "demo"})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = c.Close() }() // its data is discarded anyway
+// ServeDemo serves the console of c while the demo runs, and prints its link once there is live traffic.
+func (l *Local) ServeDemo(cmd *cobra.Command, c *client.Client, demo func(ctx context.Context, onLive func()) error) error {
 	serve, link, err := l.listen(cmd, admin.New(c))
 	if err != nil {
 		return err
@@ -109,10 +103,8 @@ func (l *Local) RunDemo(cmd *cobra.Command) error {
 	ctx, stop := context.WithCancel(cmd.Context())
 	served := make(chan error, 1)
 	go func() { served <- serve(ctx) }()
-	out := cmd.OutOrStdout()
-	_ = term.Printf(out, "Starting a demo shop on an embedded in-memory broker, and building its plugin…\n")
-	err = livedemo.Run(ctx, c, func() {
-		_ = term.Printf(out, "\nOpen the console. This link logs you in once:\n\n  %s\n\n"+
+	err = demo(ctx, func() {
+		_ = term.Printf(cmd.OutOrStdout(), "\nOpen the console. This link logs you in once:\n\n  %s\n\n"+
 			"Orders flow, some payments fail, and a poison message will soon turn the queue inventory OFF. Press Ctrl-C to stop.\n", link)
 	})
 	stop()

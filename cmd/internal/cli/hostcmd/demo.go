@@ -1,8 +1,11 @@
 package hostcmd
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
+	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/consolecmd"
 	"parley/cmd/internal/demo"
@@ -19,13 +22,21 @@ func demoCommand() *cobra.Command {
 		Long: `Run a demo on an embedded in-memory broker: dead letters, a poison message and its trace, a deploy, and a cron timer.
 It builds its plugins, so it needs the Go toolchain, but no Redis. Exits with 0 only if all of the demo's checks pass.
 
-With --console, runs a small shop with live traffic and failures until interrupted, and prints a link to its web console.`,
+With --console, the shop then goes on with live traffic and failures until interrupted, and prints a link to its web console.`,
 		Args: cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if live {
-				return local.RunDemo(cmd)
+			c, err := client.OpenEmbedded(cmd.Context(), client.Options{Namespace: "demo"})
+			if err != nil {
+				return err
 			}
-			return demo.Run(cmd.Context(), cmd.OutOrStdout(), deploy.CacheDir(""))
+			defer func() { _ = c.Close() }() // its data is discarded anyway
+			run := func(ctx context.Context, onLive func()) error {
+				return demo.Run(ctx, c, cmd.OutOrStdout(), deploy.CacheDir(""), onLive)
+			}
+			if live {
+				return local.ServeDemo(cmd, c, run)
+			}
+			return run(cmd.Context(), nil)
 		},
 	}
 	cmd.Flags().BoolVar(&live, "console", false, "keep running with live traffic, and serve the web console")

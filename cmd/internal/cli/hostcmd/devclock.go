@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model/pending"
 	"parley/internal/workflow"
 )
@@ -59,7 +60,7 @@ func (d *developer) adaptToClock(f *config.File) {
 // pauseSchedules covers those that were set at run time too.
 func (d *developer) pauseSchedules(ctx context.Context) error {
 	const pageSize = 1000
-	b := d.client.Broker()
+	b := inclient.Store(d.client)
 	for cursor, more := "", d.noSchedules; more; more = cursor != "" {
 		var page []broker.ScheduleInfo
 		var err error
@@ -134,7 +135,7 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 	if err := d.pauseSchedules(ctx); err != nil {
 		return step, err
 	}
-	b := d.client.Broker()
+	b := inclient.Store(d.client)
 	var by time.Duration
 	var needsMaintenance bool
 	var outboxErr error

@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 )
 
 // loadConfig reads the file of -f and the .env beside it, prints the warnings that are new, and watches the files that it names.
@@ -131,7 +132,7 @@ func (d *developer) prune(ctx context.Context) {
 		return
 	}
 	a := admin.New(d.client)
-	defs, err := a.ResolveDefinitions(ctx, d.file)
+	defs, err := d.file.Resolve(ctx, inclient.Store(a.Client()))
 	if err == nil {
 		defs.Origin.Prune = true
 		err = applyWithoutLoss(ctx, a, defs)
@@ -144,7 +145,7 @@ func (d *developer) prune(ctx context.Context) {
 // applyWithoutDialogs lets f change its contracts if no conversation is open, and reports whether it did. No server may run.
 func (d *developer) applyWithoutDialogs(ctx context.Context, f *config.File) bool {
 	a := admin.New(d.client)
-	defs, err := a.ResolveDefinitions(ctx, f)
+	defs, err := f.Resolve(ctx, inclient.Store(a.Client()))
 	defs.Origin.HasNoDialogs = true
 	err = cmp.Or(err, a.EachEndpoint(ctx, "", "", func(e api.Endpoint) bool {
 		defs.Origin.HasNoDialogs = e.State == string(broker.StateClosed)

@@ -19,6 +19,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/pending"
 )
@@ -82,8 +83,8 @@ func (d *developer) awaitFirstSweep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, advanceTimeout)
 	defer cancel()
 	for isAwaited := len(d.databases.URLs()) > 0; isAwaited && sleep(ctx, 10*busyClockPoll); {
-		holds, _ := d.client.Broker().Fences().Holds(ctx) // the test's first call reports a broker that fails
-		reports, _ := d.client.Broker().Databases(ctx)
+		holds, _ := inclient.Store(d.client).Fences().Holds(ctx) // the test's first call reports a broker that fails
+		reports, _ := inclient.Store(d.client).Databases(ctx)
 		isAwaited = len(reports) < len(d.databases.URLs()) // each sweep ends with one, and before the first the fence may have yet to rise
 		for _, hold := range holds {
 			isDown := slices.ContainsFunc(reports, func(r model.DatabaseReport) bool { return r.Name == hold.Database && r.Error != "" })

@@ -16,6 +16,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inclient"
 	"parley/internal/plugin/manifest"
 	"parley/internal/plugin/pluginbuild"
 )
@@ -136,7 +137,7 @@ func (d *developer) createTarget(ctx context.Context, name, definition string) e
 	if err != nil {
 		return err
 	}
-	defs, err := a.ResolveDefinitions(ctx, f)
+	defs, err := f.Resolve(ctx, inclient.Store(a.Client()))
 	if err == nil {
 		_, err = a.Apply(ctx, api.ApplyPlan{Definitions: defs})
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"parley/api"
+	"parley/internal/hidden/inclient"
 )
 
 // maxFixtureRequest bounds a line of a fixture, which may hold a webhook's body.
@@ -56,7 +57,7 @@ func (d *developer) converse(ctx context.Context, encoded string, reply *DevJSON
 }
 
 func (d *developer) takeReplies(ctx context.Context, handle string) (all []api.Message, err error) {
-	side, err := d.client.Broker().Endpoint(ctx, handle)
+	side, err := inclient.Store(d.client).Endpoint(ctx, handle)
 	for err == nil {
 		var next []api.Message
 		if next, err = d.client.Receive(ctx, api.ReceiveRequest{Path: side.Queue, Conversation: handle}); len(next) == 0 {

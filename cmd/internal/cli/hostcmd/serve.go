@@ -89,7 +89,7 @@ set, it serves the HTTP API and the file's webhooks there, also without plugins.
 func serverOptions(s *cmdutil.Settings, f *config.File, log *slog.Logger) server.Options {
 	return server.Options{
 		Config: f, Name: server.ProcessName(), Logger: log, Redactor: &s.Secrets, Getenv: s.Getenv, Registries: s.Registries,
-		Telemetry: tracing.Options{GlobalErrorHandler: true},
+		Telemetry: tracing.PipelineOptions{GlobalErrorHandler: true},
 	}
 }
 

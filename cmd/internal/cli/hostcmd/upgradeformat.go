@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/internal/hidden/inclient"
 	"parley/internal/runner/postgres"
 	"parley/internal/server"
 )
@@ -87,14 +88,14 @@ func (p *applying) checkSchemas(ctx context.Context, r *resolved) error {
 }
 
 func (p *applying) upgrade(cmd *cobra.Command, c *cmdutil.Connection) error {
-	migration := c.Client.Broker().Migration()
+	migration := inclient.Store(c.Client).Migration()
 	plan, err := migration.Plan(cmd.Context())
 	if err == nil && !p.dryRun && plan != nil {
 		if err = migration.CheckStopped(cmd.Context()); err == nil {
 			err = p.sure.Ask("migrates namespace %s. That %s", c.Opt.Namespace, migrationConsequence)
 		}
 		if err == nil {
-			err = c.Client.Broker().Migrate(cmd.Context())
+			err = inclient.Store(c.Client).Migrate(cmd.Context())
 		}
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
 	"parley/internal/plugin/templates"
 	"parley/internal/runner/postgres"
 )
@@ -66,7 +67,7 @@ Exits with 0 if there are no errors (warnings are allowed), and with 2 if a sett
 					return err
 				}
 			}
-			diagnosis.Findings = append(diagnosis.Findings, admin.DiagnoseDatabases(cmd.Context(), databases, hosts)...)
+			diagnosis.Findings = append(diagnosis.Findings, inadmin.DiagnoseDatabases(cmd.Context(), databases, hosts)...)
 			p := g.Out.Rows(cmd, "CHECK", "LEVEL", "VALUE", "ADVICE")
 			for _, f := range diagnosis.Findings {
 				p.Row(f, f.Check, f.Level, f.Value, f.Advice)

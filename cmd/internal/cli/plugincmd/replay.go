@@ -7,13 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/admin"
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/host"
 	"parley/host/guest"
 	"parley/internal/config"
+	"parley/internal/hidden/inadmin"
+	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/runner/outbound"
@@ -120,7 +121,7 @@ func (r *replay) run(cmd *cobra.Command, link *cmdutil.Link, args []string) erro
 		return cmdutil.Usagef("a replay with --config runs the plugin here as a host would, and so needs Redis: run it with --redis, or leave --config out")
 	}
 	var db *postgres.Database
-	result, err := c.Admin.ReplayDeadLetter(cmd.Context(), req, admin.ReplayOptions{
+	result, err := inadmin.Of(c.Admin).ReplayWith(cmd.Context(), req, inadmin.ReplayOptions{
 		CacheDir: deploy.CacheDir(""),
 		Load: func(queue string) ([]byte, guest.Options, error) {
 			return r.version(cmd, link, strings.Join(args[:len(args)-1], ""), queue)
@@ -177,7 +178,7 @@ func (r *replay) version(cmd *cobra.Command, link *cmdutil.Link, name, queue str
 	if f.Plugins[i].Push != nil {
 		return nil, o, cmdutil.Usagef("%s is a push plugin and has no module to replay: resubmit the dead letter instead", name)
 	}
-	d, err := c.Client.Broker().Deployment(cmd.Context(), name)
+	d, err := inclient.Store(c.Client).Deployment(cmd.Context(), name)
 	if err != nil {
 		return nil, o, err
 	}
@@ -221,18 +222,18 @@ func (r *replay) openDatabase(c *cmdutil.Connection) (*postgres.Database, error)
 	if err != nil {
 		return nil, err
 	}
-	return postgres.Open(c.Client.Broker(), opt)
+	return postgres.Open(inclient.Store(c.Client), opt)
 }
 
 // liveClient returns the client with which a replay calls out as plugin i of the file would.
 func liveClient(c *cmdutil.Connection, f *config.File, i int) (*outbound.Client, error) {
-	network, err := deploy.Network(f, c.Client.Broker().ServerAddresses)
+	network, err := deploy.Network(f, inclient.Store(c.Client).ServerAddresses)
 	return outbound.NewClient(outbound.Options{Network: network, Unavailable: f.Plugins[i].UnavailableStatuses}), err
 }
 
 // printReplay shows the result in the form of a plugin test's expectation, so that it can be copied into one. liveFlag lets the handler go on
 // past a call.
-func printReplay(cmd *cobra.Command, settings *cmdutil.Settings, result *admin.Replayed, liveFlag string) error {
+func printReplay(cmd *cobra.Command, settings *cmdutil.Settings, result *inadmin.Replayed, liveFlag string) error {
 	if settings.JSON() {
 		return term.WriteJSON(cmd.OutOrStdout(), result.Replay)
 	}

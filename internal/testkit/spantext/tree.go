@@ -1,4 +1,4 @@
-package tracing
+package spantext
 
 import (
 	"context"
@@ -26,9 +26,7 @@ type TreePrinter struct {
 }
 
 // DefaultTreeAttributes are what a TreePrinter prints beside a span.
-var DefaultTreeAttributes = []string{
-	string(attr.Attempt), string(attr.Outcome), string(attr.ErrorType), string(attr.Error), string(attr.Trap), string(attr.Fuel),
-}
+var DefaultTreeAttributes = []string{"parley.attempt", "parley.outcome", "error.type", "parley.error", "parley.trap", "parley.fuel"}
 
 // ExportSpans implements sdktrace.SpanExporter.
 func (p *TreePrinter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
@@ -55,7 +53,7 @@ func (p *TreePrinter) Traces(messageID string) []trace.TraceID {
 	var found []trace.TraceID
 	for _, s := range p.sorted() {
 		id := s.SpanContext().TraceID()
-		if slices.Contains(found, id) || messageID != "" && valueOf(s, string(attr.MessageID)) != messageID {
+		if slices.Contains(found, id) || messageID != "" && valueOf(s, "messaging.message.id") != messageID {
 			continue
 		}
 		found = append(found, id)
@@ -117,7 +115,7 @@ func (p *TreePrinter) branch(b *strings.Builder, all []sdktrace.ReadOnlySpan, s 
 		fmt.Fprintf(b, "%s  link to %s span %s in trace %s\n", bar, linkName(l), l.SpanContext.SpanID(), l.SpanContext.TraceID())
 	}
 	for _, e := range s.Events() {
-		fmt.Fprintf(b, "%s  %s: %s\n", bar, e.Name, eventText(e))
+		fmt.Fprintf(b, "%s  %s: %s\n", bar, e.Name, EventText(e))
 	}
 	for i, c := range below {
 		if i == len(below)-1 {
@@ -156,17 +154,18 @@ func valueOf(s sdktrace.ReadOnlySpan, key string) string {
 
 func linkName(l sdktrace.Link) string {
 	for _, a := range l.Attributes {
-		if a.Key == attr.Link {
+		if a.Key == "parley.link" {
 			return strings.ReplaceAll(a.Value.String(), "_", " ")
 		}
 	}
 	return "another"
 }
 
-func eventText(e sdktrace.Event) string {
+// EventText returns the log line or the exception message of an event.
+func EventText(e sdktrace.Event) string {
 	texts := make([]string, 0, 1)
 	for _, a := range e.Attributes {
-		if a.Key == attr.LogMessage || a.Key == attr.ExceptionMessage {
+		if a.Key == "log.message" || a.Key == "exception.message" {
 			texts = append(texts, a.Value.String())
 		}
 	}

@@ -1,7 +1,8 @@
-package livedemo
+package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/client"
+	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -26,7 +28,7 @@ func TestTheShopRunsIntoTrouble(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ready, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- Run(ctx, c, func() { close(ready) }) }()
+	go func() { ended <- Run(ctx, c, t.Output(), compiled.Dir(), func() { close(ready) }) }()
 	select {
 	case <-ready:
 	case err := <-ended:
@@ -62,7 +64,7 @@ func TestTheShopRunsIntoTrouble(t *testing.T) {
 		return err == nil && slices.ContainsFunc(history.Total, func(t broker.Traffic) bool { return t.Enqueued > 0 && t.Committed > 0 })
 	})
 	stop()
-	if err := <-ended; err != nil {
+	if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }

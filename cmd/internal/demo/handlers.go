@@ -1,4 +1,4 @@
-package livedemo
+package demo
 
 import (
 	"context"
@@ -19,25 +19,15 @@ type order struct {
 	Card     string `json:"card"`
 }
 
-type withdrawal struct {
-	Part     string `json:"part"`
-	Quantity int    `json:"quantity"`
-}
-
-// obsoletePart makes a withdrawal a poison message.
-const obsoletePart = "shaft-2"
-
 func handlers() []server.Handler {
 	return []server.Handler{
 		{Name: "charge", Queue: "payments", Handler: native.HandlerFunc(charge)},
 		{Name: "mailer", Queue: "emails", Handler: native.HandlerFunc(mail)},
 		{Name: "shipper", Queue: "orders/Subscriptions/shipping", Handler: native.HandlerFunc(work)},
 		{Name: "reporter", Queue: "reports", Handler: native.HandlerFunc(work)},
-		{Name: "indexer", Queue: "triaged", Handler: native.HandlerFunc(work)},
 		{Name: "checkout", Queue: "checkouts", Handler: native.Workflow(fulfil)},
 		{Name: "courier", Queue: "parcels", Handler: native.Workflow(deliver)},
-		{Name: "stock", Queue: "inventory", Handler: native.HandlerFunc(withdraw)},
-		{Name: "workstation", Queue: "workstations", Handler: native.HandlerFunc(assemble)},
+		{Name: "assembler", Queue: "assembly", Handler: native.HandlerFunc(assemble)},
 	}
 }
 
@@ -82,20 +72,6 @@ func mail(ctx context.Context, m *native.Message) error {
 		return fmt.Errorf("order %d has no recipient address", o.ID)
 	}
 	return work(ctx, m)
-}
-
-func withdraw(_ context.Context, m *native.Message) error {
-	var w withdrawal
-	if m.Kind != broker.KindApp {
-		return nil
-	}
-	if err := m.JSON(&w); err != nil {
-		return native.DeadLetter("InvalidRequest", err.Error())
-	}
-	if w.Part == obsoletePart {
-		return fmt.Errorf("part %s: an order change made it obsolete, so nothing can be withdrawn", w.Part)
-	}
-	return m.Reply(native.Outgoing{Body: fmt.Appendf(nil, `{"part":%q,"granted":true}`, w.Part)})
 }
 
 // assemble keeps each conversation open for a minute, so that there are some to look at.

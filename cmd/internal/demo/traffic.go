@@ -1,4 +1,4 @@
-package livedemo
+package demo
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"parley/admin"
@@ -22,18 +23,42 @@ const (
 	firstOrder      = 1<<53 + 1 // a JavaScript number cannot hold it, but the console shows it exactly
 )
 
+// goLive brings the faulty inventory back, and sends traffic until ctx ends.
+func (d *demo) goLive(ctx context.Context, onLive func()) error {
+	operator, ctx := admin.New(d.client), broker.WithActor(ctx, "demo")
+	if _, err := operator.RollBackPlugin(ctx, api.RollbackRequest{Plugin: inventory, Wait: timeout}, nil); err != nil {
+		return err
+	}
+	canary, err := d.build(ctx, triage, "github-triage-canary", strings.NewReplacer(stableLine, canaryLine))
+	if err != nil {
+		return err
+	}
+	if _, err := operator.DeployPlugin(ctx, api.DeployRequest{Plugin: triage, Module: canary, Source: "github-triage v2", Canary: 0.25}, nil); err != nil {
+		return err
+	}
+	onLive()
+	return sendTraffic(ctx, d.server.Client())
+}
+
 // sendTraffic sends until ctx ends. The rate of orders rises and falls every five minutes.
 func sendTraffic(ctx context.Context, c *client.Client) error {
+	webhooks, err := readWebhooks()
+	if err != nil {
+		return err
+	}
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	orders, withdrawals := int64(0), 0
 	for n := 0; ; n++ {
-		var err error
 		switch busy := 0.45 + 0.25*math.Sin(2*math.Pi*float64(n)*tick.Minutes()/5); {
-		case n%withdrawalEvery == 0:
+		case n < len(checkouts): // one of each kind at once
+			err = startCheckout(ctx, c, n)
+		case n%checkoutEvery == 0:
+			err = startCheckout(ctx, c, len(checkouts)+n/checkoutEvery)
+		case n%withdrawalEvery == len(checkouts):
 			err = sendWithdrawal(ctx, c, &withdrawals)
 		case n%6 == 1:
-			err = sendWebhook(ctx, c)
+			_, err = c.Send(ctx, hooks, webhooks[rand.N(len(webhooks))].message())
 		case rand.Float64() < busy:
 			err = sendOrder(ctx, c, firstOrder+orders)
 			orders++
@@ -76,30 +101,18 @@ func sendOrder(ctx context.Context, c *client.Client, id int64) error {
 	return err
 }
 
-func sendWebhook(ctx context.Context, c *client.Client) error {
-	event, body := pick("push", "issues", "pull_request"), `{"action":"opened","repository":{"full_name":"shop/storefront"},"sender":{"login":"shop-bot"}}`
-	if rand.N(20) == 0 {
-		event, body = "organization", `{"action":"member_added","organization":{"login":"shop"},"sender":{"login":"shop-bot"}}`
-	}
-	_, err := c.Send(ctx, "hooks", api.Outgoing{Type: "Webhook", Body: []byte(body), Properties: map[string]string{"event": event}})
-	return err
-}
-
 // sendWithdrawal begins a conversation with the inventory. The fourth turns its queue OFF, and so does another some minutes after each recovery.
 func sendWithdrawal(ctx context.Context, c *client.Client, sent *int) error {
-	station, err := admin.New(c).Queue(ctx, "workstations")
+	station, err := admin.New(c).Queue(ctx, "assembly")
 	if err != nil || station.Counts.Transmission >= maxHeldUp {
 		return err
 	}
-	w := withdrawal{Part: pick("gear-7", "bolt-12", "spring-3"), Quantity: 1 + rand.N(4)}
-	if *sent++; *sent%poisonEvery == 4 {
-		w.Part = obsoletePart
+	body := fmt.Appendf(nil, `{"part":"gear-7","quantity":%d}`, 1+rand.N(4))
+	*sent++
+	if *sent%poisonEvery == 4 {
+		body = []byte(obsoleteRequest)
 	}
-	body, err := json.Marshal(w)
-	if err != nil {
-		return err
-	}
-	side, err := c.BeginDialog(ctx, api.BeginDialogRequest{From: "//shop/Workstation", To: "//shop/Inventory", Lifetime: time.Hour})
+	side, err := c.BeginDialog(ctx, api.BeginDialogRequest{From: "AssemblyLine", To: warehouse, Lifetime: time.Hour})
 	if err != nil {
 		return err
 	}

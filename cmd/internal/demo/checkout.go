@@ -1,4 +1,4 @@
-package livedemo
+package demo
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/broker"
 	"parley/client"
 	"parley/sdk/flow"
 )
@@ -42,26 +41,7 @@ func startCheckout(ctx context.Context, c *client.Client, n int) error {
 	if err == nil {
 		_, err = c.StartJob(ctx, "checkouts", api.Outgoing{MessageID: fmt.Sprintf("order-%d", 1001+n), Body: body})
 	}
-	if broker.KindOf(err) == broker.ErrorConflict { // the visitor may have disabled the queue
-		return nil
-	}
 	return err
-}
-
-// sendCheckouts starts one order of each kind at once, and then the next from time to time, until ctx ends.
-func sendCheckouts(ctx context.Context, c *client.Client) error {
-	for n := 0; ; n++ {
-		if n >= len(checkouts) {
-			select {
-			case <-time.After(checkoutEvery * tick):
-			case <-ctx.Done():
-				return nil
-			}
-		}
-		if err := startCheckout(ctx, c, n); err != nil {
-			return err
-		}
-	}
 }
 
 func fulfil(w *flow.Workflow, order checkout) (tracking []string, err error) {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
 	"time"
 
 	"parley/admin"
@@ -49,25 +47,23 @@ func (d *demo) poison(ctx context.Context) (err error) {
 
 // trace prints the span of each attempt at the poison message, without the spans of its parts.
 func (d *demo) trace(ctx context.Context) error {
-	var trees strings.Builder
 	err := until(ctx, "the last attempt's span", func() (bool, error) {
 		err := d.server.Telemetry().Flush(ctx)
-		trees.Reset()
-		for _, id := range d.tree.Traces(d.poisoned.MessageID) {
-			err = errors.Join(err, d.tree.Print(&trees, id))
-		}
-		return strings.Contains(trees.String(), "queue_turned_off"), err
+		return len(d.spans.inOrder()) == d.poisoned.PoisonCount, err
 	})
-	attempts := regexp.MustCompile(`(process .*?)  error=(.*?)(  ERROR)?\n`).FindAllStringSubmatch(trees.String(), -1)
-	if d.check("the attempts in the traces", len(attempts), broker.DefaultRollbacks); len(attempts) == 0 {
+	if err != nil {
 		return err
 	}
 	d.head("3. OpenTelemetry has traced every attempt. Each retry links to the one before it:")
-	for _, attempt := range attempts {
-		d.say("   %s%s", attempt[1], attempt[3])
+	spans := d.spans.inOrder()
+	for _, s := range spans {
+		d.say("   %s  %v  attempt=%s  outcome=%s", s.Name(), s.EndTime().Sub(s.StartTime()).Round(10*time.Microsecond),
+			attributeOf(s, "parley.attempt"), attributeOf(s, "parley.outcome"))
 	}
-	d.say("   error: %s", attempts[len(attempts)-1][2])
-	return err
+	last := spans[len(spans)-1]
+	d.say("   error: %s", attributeOf(last, "parley.error"))
+	d.check("the last attempt's outcome", attributeOf(last, "parley.outcome"), "queue_turned_off")
+	return nil
 }
 
 func (d *demo) endWithError(ctx context.Context) error {
@@ -125,10 +121,7 @@ func (d *demo) request(ctx context.Context) (own broker.Endpoint, err error) {
 	if own, err = d.broker.Begin(ctx, broker.Dialog{From: workstation, To: warehouse}); err != nil {
 		return own, err
 	}
-	message := broker.Outgoing{Body: []byte(obsoleteRequest)}
-	span := d.server.Telemetry().Produce(warehouse, &message)
-	receipt, err := d.broker.SendOn(ctx, own.Handle, message)
-	span.End(receipt, err)
+	_, err = d.server.Client().SendOnDialog(ctx, own.Handle, broker.Outgoing{Body: []byte(obsoleteRequest)})
 	return own, err
 }
 

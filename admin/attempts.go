@@ -50,7 +50,7 @@ func (a *Admin) queuesOfAttempts(ctx context.Context, path string) ([]string, er
 	if err := mayList(ctx); err != nil {
 		return nil, err
 	}
-	queues, err := a.broker.Queues(ctx)
+	queues, err := a.broker.QueueNames(ctx)
 	return slices.DeleteFunc(slices.Clone(queues), func(queue string) bool { return !principal(ctx).InScope(queue) || !api.MatchesQueue(path, queue) }), err
 }
 

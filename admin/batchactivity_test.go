@@ -43,9 +43,9 @@ func TestTheLinesOfABatchAreFoundByEachOfItsMessages(t *testing.T) {
 	t.Parallel()
 	a := recordAttempts(t, func(r host.Recorder) {
 		first, second := batchOf(1, 1000), batchOf(1001, 2)
-		r.Logged(first, host.LogLine{Text: "a"})
-		r.Logged(second, host.LogLine{Text: "b"})
-		r.Logged(first, host.LogLine{Text: "c"})
+		r.Logged(first, model.LogLine{Text: "a"})
+		r.Logged(second, model.LogLine{Text: "b"})
+		r.Logged(first, model.LogLine{Text: "c"})
 		r.Ended(first, retrying(first, 0, time.Millisecond))
 	})
 	for id, want := range map[string]string{"m1": "a;c;attempt 1 failed: Retried: later;", "m2": "a;c;", "m1000": "a;c;", "m1002": "b;", "m1003": ""} {

@@ -17,6 +17,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/convert"
+	"parley/internal/system/sleep"
 )
 
 // maxBulkRequestBytes bounds a record in Redis, which a full server accepts too.
@@ -138,7 +139,7 @@ func (r *bulkRun) checkSameQueue(ctx context.Context, path string) error {
 }
 
 func (a *Admin) queueCreated(ctx context.Context, path string) (ms int64, err error) {
-	if _, err := a.broker.Queues(ctx); err != nil { // reloads the cached definitions, which may still have the deleted queue
+	if _, err := a.broker.QueueNames(ctx); err != nil { // reloads the cached definitions, which may still have the deleted queue
 		return 0, err
 	}
 	q, err := a.broker.Queue(ctx, broker.ParsePath(path).Entity)
@@ -235,9 +236,11 @@ func (a *Admin) CancelBulkAction(ctx context.Context, id string) (api.BulkAction
 		err = a.broker.BulkState().Cancel(ctx, id)
 	}
 	for tries := 0; err == nil && record.Status == api.BulkRunning && tries < 10; tries++ {
-		if err = sleep(ctx, 100*time.Millisecond); err == nil {
-			record, err = a.bulkRecord(ctx, api.PermissionOperate, id)
+		if !sleep.For(ctx, 100*time.Millisecond) {
+			err = ctx.Err()
+			break
 		}
+		record, err = a.bulkRecord(ctx, api.PermissionOperate, id)
 	}
 	return record.BulkAction, err
 }

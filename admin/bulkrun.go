@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -96,7 +97,7 @@ func (r *bulkRun) run(ctx context.Context) api.BulkAction {
 	ctx, stop := context.WithCancelCause(ctx)
 	var saver sync.WaitGroup
 	saver.Go(func() {
-		for sleep(ctx, bulkSaveEvery) == nil {
+		for sleep.For(ctx, bulkSaveEvery) {
 			if r.save(ctx, api.BulkRunning) {
 				stop(errBulkCancelled)
 			}
@@ -205,7 +206,8 @@ func (r *bulkRun) pace(ctx context.Context) error {
 	}
 	pause := time.Duration(float64(r.owed) / r.req.Rate * float64(time.Second))
 	r.owed = 0
-	return sleep(ctx, pause)
+	sleep.For(ctx, pause)
+	return ctx.Err()
 }
 
 func (r *bulkRun) purgeMatches(ctx context.Context, path string) error {
@@ -293,12 +295,4 @@ func sharedText(err error) string {
 	}
 	detail, _ := broker.Explain(err)
 	return detail
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }

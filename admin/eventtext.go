@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"parley/api"
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/model"
@@ -76,7 +75,7 @@ var eventTexts = map[string]func(eventFields) string{
 	"plugin_tried": func(f eventFields) string {
 		as := "shadow"
 		if share, _ := strconv.ParseFloat(f.text("share"), 64); share > 0 {
-			as = "canary of " + api.Percent(share)
+			as = "canary of " + english.Percent(share)
 		}
 		return fmt.Sprintf("plugin %s has version %s as a %s%s", f.text("plugin"), f.digest("digest"), as, f.by())
 	},

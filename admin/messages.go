@@ -47,10 +47,14 @@ func (a *Admin) mayDeadLetter(ctx context.Context, req *api.DeadLetterMessageReq
 
 // DeleteMessage permanently deletes one waiting message or dead letter.
 func (a *Admin) DeleteMessage(ctx context.Context, path string, seq int64) (api.MessageRemoved, error) {
+	return a.deleteMessage(ctx, path, seq, "")
+}
+
+func (a *Admin) deleteMessage(ctx context.Context, path string, seq int64, numbering string) (api.MessageRemoved, error) {
 	if err := mayManage(ctx, path); err != nil {
 		return api.MessageRemoved{}, err
 	}
-	err := retryWhileLocked(ctx, func() error { return a.broker.DeleteMessage(ctx, path, seq) })
+	err := retryWhileLocked(ctx, func() error { return a.broker.DeleteIfNumbered(ctx, path, seq, numbering) })
 	return api.MessageRemoved{Path: path, SequenceNumber: seq, Outcome: "deleted"}, err
 }
 

@@ -34,7 +34,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 	if err != nil {
 		return api.PluginDetail{}, err
 	}
-	defined, err := a.broker.Queues(ctx)
+	defined, err := a.broker.QueueNames(ctx)
 	if err != nil {
 		return api.PluginDetail{}, err
 	}

@@ -43,7 +43,7 @@ func (a *Admin) ChoosePlugins(ctx context.Context, search string, choose func(na
 }
 
 func (a *Admin) describePlugins(ctx context.Context, entries []pluginEntry) ([]api.Plugin, error) {
-	queues, err := a.broker.Queues(ctx)
+	queues, err := a.broker.QueueNames(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ func (a *Admin) QueueNames(ctx context.Context) ([]string, error) {
 	if err := mayList(ctx); err != nil {
 		return nil, err
 	}
-	names, err := a.broker.Queues(ctx)
+	names, err := a.broker.QueueNames(ctx)
 	return slices.DeleteFunc(names, func(name string) bool { return !principal(ctx).InScope(name) }), err
 }
 

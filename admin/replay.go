@@ -167,8 +167,8 @@ func newReplay(w *cases.Want, digest string) (api.Replay, error) {
 const maxShownBody = 4 << 10
 
 // stopAtFirstCall fails the handler's HTTP call and records it in stopped. redact removes the plugin's secrets. failure takes the method and the URL.
-func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncated bool) string, failure string) host.HTTPInterceptor {
-	return func(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
+func stopAtFirstCall(stopped **api.StoppedCall, redact func(text string, truncated bool) string, failure string) model.HTTPInterceptor {
+	return func(req *model.HTTPRequest, _ model.HTTPTransport) (model.HTTPTransport, error) {
 		body := redact(string(req.Body[:min(len(req.Body), maxShownBody)]), len(req.Body) > maxShownBody)
 		call := api.StoppedCall{Method: req.Method, URL: redact(req.URL.Redacted(), false), Body: body}
 		*stopped = &call

@@ -17,8 +17,8 @@ type sqlStop struct {
 	failure string
 }
 
-// Query implements host.SQL.
-func (s sqlStop) Query(_ context.Context, statement *host.SQLStatement) (*host.SQLResult, error) {
+// Query implements model.SQL.
+func (s sqlStop) Query(_ context.Context, statement *model.SQLStatement) (*model.SQLResult, error) {
 	text := statement.Redact(statement.Text)
 	*s.stopped = &api.StoppedCall{Method: "SQL", Body: text[:min(len(text), maxShownBody)]}
 	return nil, errors.New(s.failure)

@@ -11,7 +11,6 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/convert"
-	"parley/internal/model/numbering"
 	"parley/internal/model/origin"
 	"parley/internal/workflow/journal"
 )
@@ -41,10 +40,9 @@ func (a *Admin) resubmitElsewhere(ctx context.Context, req api.ResubmitRequest) 
 	if err != nil {
 		return nil, err
 	}
-	ctx = numbering.Require(ctx, before.Numbering)
 	results := make([]api.Resubmitted, 0, len(req.SequenceNumbers))
 	for _, seq := range req.SequenceNumbers {
-		receipt, err := a.moveDeadLetter(ctx, path, created, seq, req.To)
+		receipt, err := a.moveDeadLetter(ctx, path, before.Numbering, created, seq, req.To)
 		if err != nil && (ctx.Err() != nil || model.Unanswered(err) || errors.Is(err, broker.ErrQueueInUse)) {
 			return results, err
 		}
@@ -91,7 +89,7 @@ func (a *Admin) checkTopicTakesAll(ctx context.Context, target string, topic *br
 	return broker.ErrInvalid.With("%q forwards to the topic %q, which would drop the dead letters that no subscription takes: resubmit to another queue", target, topic.Name)
 }
 
-func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, seq int64, to string) (model.Receipt, error) {
+func (a *Admin) moveDeadLetter(ctx context.Context, path, numbering string, queueCreated, seq int64, to string) (model.Receipt, error) {
 	found, err := a.client.Message(ctx, path, seq)
 	if err != nil {
 		return model.Receipt{}, err
@@ -103,7 +101,7 @@ func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, s
 	}
 	key := fmt.Sprintf("resubmit/%s\n%d\n%d\n%s\n%s", path, queueCreated, seq, letter.MessageID, letter.StoredUID)
 	opt := broker.SendOptions{IdempotencyKey: key, IdempotencyWindow: model.MaxIdempotencyWindow, AnyContent: true, JobOwner: owner}
-	sent, err := a.broker.SendWith(origin.With(ctx, origin.Of(letter)), to, opt, m)
+	sent, err := a.broker.SendCopy(ctx, to, opt, origin.Of(letter), m)
 	if err != nil {
 		return model.Receipt{}, err
 	}
@@ -112,7 +110,7 @@ func (a *Admin) moveDeadLetter(ctx context.Context, path string, queueCreated, s
 		return model.Receipt{}, broker.ErrInUse.With("dead letter %d of %s stays where it is, since %q takes its id %q for a duplicate; export it, and send it with another id",
 			seq, path, to, letter.MessageID)
 	}
-	_, err = a.DeleteMessage(model.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq)
+	_, err = a.deleteMessage(model.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq, numbering)
 	switch {
 	case errors.Is(err, broker.ErrUnknownMessage) && sent.Replayed: // the same move, in another process
 		return receipt, nil

@@ -67,7 +67,7 @@ func rollBackFrom(seen *model.Deployment, to string) func(model.Deployment) (mod
 func abortedCanaryText(d *model.Deployment) string {
 	digest, why := d.Unpromoted, "by its --promote"
 	if d.GivenUp != nil {
-		digest, why = d.GivenUp.Digest, "after "+cmp.Or(d.GivenUp.Reason, "it failed "+api.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed))
+		digest, why = d.GivenUp.Digest, "after "+cmp.Or(d.GivenUp.Reason, "it failed "+model.Failures(d.GivenUp.Canary.Units, d.GivenUp.Canary.Failed))
 	}
 	text := fmt.Sprintf("canary %s was already aborted %s; version %s keeps running", model.ShortDigest(digest), why, model.ShortDigest(d.Digest))
 	if v, _ := d.Version(d.Digest); v.Before != "" {
@@ -118,7 +118,7 @@ func (a *Admin) checkCanary(ctx context.Context, d *model.Deployment) error {
 		return err
 	}
 	failures := fmt.Sprintf("it failed %s, versus %s on the stable version",
-		api.Failures(counts.Canary.Units, counts.Canary.Failed), api.Failures(counts.Current.Units, counts.Current.Failed))
+		model.Failures(counts.Canary.Units, counts.Canary.Failed), model.Failures(counts.Current.Units, counts.Current.Failed))
 	return conflict{fmt.Errorf("canary %s is not promoted, since %s; %s ends its trial, "+
 		"and parley plugin deploy without --canary ships it regardless", model.ShortDigest(d.Canary.Digest),
 		cmp.Or(canary.Objection(&counts), failures), english.Command("plugin rollback %s", d.Plugin))}

@@ -37,7 +37,7 @@ func (a *Admin) SchedulePage(ctx context.Context, req api.SchedulesRequest) (pag
 	}
 	var include func(queue string) bool
 	if req.Queue != "" {
-		queues, err := a.broker.Queues(ctx)
+		queues, err := a.broker.QueueNames(ctx)
 		if err == nil && !slices.Contains(queues, req.Queue) {
 			err = a.notFound(broker.Ref{Kind: broker.KindQueue, Name: req.Queue}, queues)
 		}

@@ -278,7 +278,7 @@ func (t *trace) search(ctx context.Context) error {
 	if t.only != "" && t.visible(t.only) {
 		return t.searchQueue(ctx, t.only)
 	}
-	queues, err := t.broker.Queues(ctx)
+	queues, err := t.broker.QueueNames(ctx)
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (t *trace) addRecorded(ctx context.Context, req *api.TraceRequest) error {
 	}
 	if req.Queue == "" {
 		var err error
-		if queues, err = t.broker.Queues(ctx); err != nil {
+		if queues, err = t.broker.QueueNames(ctx); err != nil {
 			return err
 		}
 	}

@@ -135,11 +135,6 @@ func (f DeadLetterFilter) IsZero() bool {
 		cmp.Or(f.Reason, f.Type, f.SHA256, f.Error, f.Text, f.Version) == ""
 }
 
-var groupID = regexp.MustCompile(`^[0-9a-f]{10}$`)
-
-// IsGroupID reports whether text has the form of a dead-letter group's id.
-func IsGroupID(text string) bool { return groupID.MatchString(text) }
-
 var digestPrefix = regexp.MustCompile(`^[0-9a-f]{4,64}$`)
 
 // checkVersion accepts "" for any version.
@@ -152,7 +147,7 @@ func checkVersion(prefix string) error {
 
 // Compile validates f and prepares it for matching.
 func (f DeadLetterFilter) Compile() (*Matcher, error) {
-	if f.Group != "" && !IsGroupID(f.Group) {
+	if f.Group != "" && !model.IsGroupID(f.Group) {
 		return nil, invalid("group must be a ten-digit group id such as 3f09a1c2d4, got %q", f.Group)
 	}
 	if !f.Until.IsZero() && !f.Until.After(f.Since) {

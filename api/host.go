@@ -22,5 +22,5 @@ type HostValue struct {
 
 // StateText is the monitor's state, with the reason if it starts nothing.
 func (m *HostMonitor) StateText() string {
-	return MonitorStateText(&model.MonitorReport{State: m.State, Off: m.QueueOff, Paused: m.Paused, Recess: m.Recess})
+	return model.MonitorStateText(&model.MonitorReport{State: m.State, Off: m.QueueOff, Paused: m.Paused, Recess: m.Recess})
 }

@@ -43,7 +43,7 @@ func ParseParameters(given []string) (map[string]filter.Value, error) {
 		v, err := ParseLiteral(value)
 		if err == nil {
 			p.Value, p.Type, err = broker.PropertyOf(v)
-		} else if span, notSpan := ParseDuration(value); notSpan == nil {
+		} else if span, notSpan := timestamp.ParseDuration(value); notSpan == nil {
 			p.Value, p.IsDuration, err = span.String(), true, nil
 		}
 		if err != nil {

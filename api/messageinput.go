@@ -147,7 +147,7 @@ func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
 		m.At = parse("scheduled_time", l.ScheduledTime)
 	}
 	if l.Delay != "" && err == nil {
-		if m.Delay, err = ParseDuration(l.Delay); err != nil {
+		if m.Delay, err = timestamp.ParseDuration(l.Delay); err != nil {
 			return invalid("delay %v", err)
 		}
 	}
@@ -156,7 +156,7 @@ func (l *MessageInput) setTimes(m *broker.Outgoing) (err error) {
 	case err != nil:
 		return err
 	case l.TimeToLive != "":
-		if m.TTL, err = ParseDuration(l.TimeToLive); err != nil {
+		if m.TTL, err = timestamp.ParseDuration(l.TimeToLive); err != nil {
 			return invalid("time_to_live %v", err)
 		}
 	case !expires.IsZero():

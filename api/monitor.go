@@ -69,18 +69,5 @@ type HostMonitor struct {
 
 // StateText returns the state, with the reason if the plugin cannot handle messages.
 func (a *Activation) StateText() string {
-	return MonitorStateText(&model.MonitorReport{State: a.State, Recess: a.Recess})
-}
-
-// MonitorStateText returns the state, with the reason if no attempt can start.
-func MonitorStateText(m *model.MonitorReport) string {
-	switch {
-	case m.Off:
-		return m.State + " (queue off)"
-	case m.Paused:
-		return m.State + " (activation off)"
-	case m.Recess != "":
-		return m.State + " (plugin cannot run)"
-	}
-	return m.State
+	return model.MonitorStateText(&model.MonitorReport{State: a.State, Recess: a.Recess})
 }

@@ -2,10 +2,10 @@ package api
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"parley/internal/model"
+	"parley/internal/text/english"
 )
 
 // Deployed is the result of a deploy or rollback.
@@ -134,20 +134,9 @@ func (j *Trial) Text() string {
 	case j.Status == "given_up" && j.Objection != "":
 		return fmt.Sprintf("canary %s aborted: %s", model.ShortDigest(j.SHA256), j.Objection)
 	case j.Objection != "":
-		return fmt.Sprintf("canary %s, %s: %s", model.ShortDigest(j.SHA256), Percent(j.Share), j.Objection)
+		return fmt.Sprintf("canary %s, %s: %s", model.ShortDigest(j.SHA256), english.Percent(j.Share), j.Objection)
 	case j.Status == "given_up":
-		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", model.ShortDigest(j.SHA256), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
+		return fmt.Sprintf("canary %s aborted: %s failed, versus %s", model.ShortDigest(j.SHA256), model.Failures(j.Units, j.Failed), model.Failures(j.KeptUnits, j.KeptFailed))
 	}
-	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", model.ShortDigest(j.SHA256), Percent(j.Share), Failures(j.Units, j.Failed), Failures(j.KeptUnits, j.KeptFailed))
-}
-
-// Percent formats a share of 0 to 1 with at most one decimal.
-func Percent(share float64) string {
-	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + " %"
-}
-
-// Failures is a number of failures with its share.
-func Failures(units, failed int64) string {
-	t := model.Tally{Units: units, Failed: failed}
-	return fmt.Sprintf("%d of %d (%s)", failed, units, Percent(t.FailureShare()))
+	return fmt.Sprintf("canary %s, %s: %s failed, versus %s", model.ShortDigest(j.SHA256), english.Percent(j.Share), model.Failures(j.Units, j.Failed), model.Failures(j.KeptUnits, j.KeptFailed))
 }

@@ -45,6 +45,7 @@ type ReceiveRequest struct {
 	OneGroup        bool          // take all Max messages from one session or conversation group
 	OnePerGroup     bool          // take at most one message from each, also if the queue requires sessions
 	Prefetch        int           // how many of Max would wait for a handler; if the receiver dies, the first expiry of these locks counts no attempt
+	Process         string        // names a worker process, which then gets only a few suspects of a crash at a time
 	Wait            time.Duration // for the first message; default no wait
 	Lock            time.Duration // default the queue's lock_duration
 	Session         string        // only this session

@@ -10,7 +10,7 @@ import (
 const (
 	DefaultJobRetention    = 24 * time.Hour
 	DefaultMaxFinishedJobs = 100_000
-	DefaultJobMaxWait      = time.Hour
+	defaultJobMaxWait      = time.Hour
 
 	MaxFinishedJobBytes = 256 << 20 // the default of JobSettings.MaxFinishedBytes
 
@@ -48,7 +48,7 @@ type JobHistory struct {
 
 // DefaultJobs returns the settings of `jobs: {}`.
 func DefaultJobs() JobSettings {
-	return JobSettings{Retention: DefaultJobRetention, MaxFinished: DefaultMaxFinishedJobs, MaxWait: DefaultJobMaxWait}
+	return JobSettings{Retention: DefaultJobRetention, MaxFinished: DefaultMaxFinishedJobs, MaxWait: defaultJobMaxWait}
 }
 
 // On reports whether the queue has jobs.

@@ -57,8 +57,8 @@ type RuleProperty struct {
 	Type  PropertyType
 }
 
-// DefaultRule is the name of the rule that a subscription has when it states none. It selects every message (RU-1).
-const DefaultRule = "$Default"
+// defaultRule is the name of the rule that a subscription has when it states none. It selects every message (RU-1).
+const defaultRule = "$Default"
 
 // DefaultTopic returns the default settings of a topic.
 func DefaultTopic(name string) QueueSettings {
@@ -70,7 +70,7 @@ func DefaultTopic(name string) QueueSettings {
 // DefaultSubscription returns the default settings of a subscription, with which it gets every message.
 func DefaultSubscription(topic, name string) QueueSettings {
 	q := DefaultQueue(FormatSubscriptionPath(topic, name), false)
-	q.Subscription = &Subscription{Rules: []Rule{{Name: DefaultRule}}}
+	q.Subscription = &Subscription{Rules: []Rule{{Name: defaultRule}}}
 	return q
 }
 

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // jobHeartbeat is how often the holder of a job asks whether it was cancelled. Every second heartbeat may carry progress.
@@ -73,7 +74,7 @@ func endsWork(err error) bool {
 
 // beat stores the job's progress and listens for its cancellation, until ctx ends.
 func (l *lock) beat(ctx context.Context) {
-	for n := 0; sleep(ctx, jobHeartbeat); n++ {
+	for n := 0; sleep.For(ctx, jobHeartbeat); n++ {
 		var err error
 		if n%2 == 0 {
 			err = l.storeProgress(ctx, true)

@@ -12,6 +12,7 @@ import (
 	"parley/internal/model"
 	"parley/internal/model/convert"
 	"parley/internal/model/joboutput"
+	"parley/internal/system/sleep"
 )
 
 // JobOutput returns one page of a job's output.
@@ -32,7 +33,7 @@ func (c *Client) FollowJobOutput(ctx context.Context, ref api.JobRef, after stri
 		req := api.JobOutputRequest{JobRef: ref, After: after}
 		for found := false; ; found = true {
 			page, err := c.JobOutput(ctx, req)
-			if found && errors.Is(err, broker.ErrUnreachable) && sleep(ctx, jobHeartbeat) {
+			if found && errors.Is(err, broker.ErrUnreachable) && sleep.For(ctx, jobHeartbeat) {
 				continue
 			}
 			if err != nil {

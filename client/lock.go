@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model/joboutput"
+	"parley/internal/system/sleep"
 )
 
 // settleGrace is how long a settlement may take after its context has ended.
@@ -63,7 +64,7 @@ func (l *lock) settle(ctx context.Context, s api.Settlement) error {
 
 // keep renews the lock until ctx ends or the lock is lost. That of a cancelled job keeps its id taken while the work winds down.
 func (l *lock) keep(ctx context.Context) {
-	for wait := soonestRenewal; sleep(ctx, wait); {
+	for wait := soonestRenewal; sleep.For(ctx, wait); {
 		left, err := l.renew(ctx)
 		if errors.Is(err, broker.ErrJobCancelled) {
 			l.interruptFor(err)
@@ -87,14 +88,4 @@ func (l *lock) renew(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	return until.Sub(now), nil
-}
-
-// sleep reports whether d passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/workernote"
+	"parley/internal/system/sleep"
 )
 
 // Timing of Messages: the length of one long poll, and the backoff while the queue cannot be read.
@@ -35,7 +36,7 @@ func (c *Client) Messages(ctx context.Context, queue string) iter.Seq2[*Delivery
 	return func(yield func(*Delivery, error) bool) {
 		// Renewal outlives ctx, because the body may still be finishing its message.
 		renewing, stopRenewing := context.WithCancel(context.WithoutCancel(ctx))
-		r := &receiver{client: c, request: api.ReceiveRequest{Path: queue, Wait: pollWait}}
+		r := &receiver{client: c, request: api.ReceiveRequest{Path: queue, Wait: pollWait, Process: workernote.ThisProcess}}
 		defer r.renewals.Wait()
 		defer stopRenewing()
 		ctx, cancel := context.WithCancel(ctx)
@@ -66,7 +67,7 @@ type receiver struct {
 // next waits for one message, through errors that may pass.
 func (r *receiver) next(ctx context.Context) (model.Delivery, error) {
 	for backoff := firstBackoff; ctx.Err() == nil; {
-		received, err := r.client.receive(workernote.ForThisProcess(ctx), r.request)
+		received, err := r.client.receive(ctx, r.request)
 		switch {
 		case len(received) > 0:
 			return received[0], nil
@@ -78,7 +79,7 @@ func (r *receiver) next(ctx context.Context) (model.Delivery, error) {
 			if log := r.client.options.Logger; log != nil && backoff == firstBackoff {
 				log.WarnContext(ctx, "cannot receive; retrying", "queue", r.request.Path, "error", err)
 			}
-			sleep(ctx, backoff)
+			sleep.For(ctx, backoff)
 			backoff = min(2*backoff, longestBackoff)
 		default:
 			return model.Delivery{}, err

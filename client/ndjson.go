@@ -9,13 +9,11 @@ import (
 	"io"
 	"time"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/caller"
+	"parley/internal/text/usertext"
 )
 
 // CheckNDJSON validates every line without sending anything, and returns the number of messages.
@@ -52,13 +50,13 @@ func (c *Client) SendNDJSON(ctx context.Context, req api.NDJSONRequest) (api.Bat
 
 // eachLine calls do with the message on each non-empty line.
 func eachLine(req api.NDJSONRequest, maxSize int, do func(line int, m api.Outgoing) error) error {
-	r := bufio.NewReaderSize(transform.NewReader(req.Input, unicode.BOMOverride(transform.Nop)), 1<<16)
+	r := bufio.NewReaderSize(usertext.NewReader(req.Input), 1<<16)
 	for n := 1; ; n++ {
 		text, readErr := r.ReadBytes('\n')
 		if readErr != nil && readErr != io.EOF {
 			return fmt.Errorf("reading line %d of %s: %w", n, req.Name, readErr)
 		}
-		text = bytes.TrimPrefix(text, []byte("\ufeff")) // concatenated files have a byte order mark each
+		text = usertext.TrimMark(text) // concatenated files have a byte order mark each
 		if len(bytes.TrimSpace(text)) > 0 {
 			m, err := parseLine(text, maxSize, req.OnDialogMessage)
 			if err != nil && bytes.Contains(text, []byte("}\r{")) {

@@ -59,7 +59,7 @@ func (c *Client) receive(ctx context.Context, req api.ReceiveRequest) ([]model.D
 	}
 	opt := model.ReceiveOptions{
 		Max: n, Top: n, Wait: req.Wait, Lock: req.Lock, Conversation: req.Conversation, Group: req.Group,
-		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers, IsPrefetch: req.Prefetch > 0,
+		Session: req.Session, NextSession: req.NextSession, Numbers: req.SequenceNumbers, IsPrefetch: req.Prefetch > 0, Process: req.Process,
 	}
 	switch {
 	case req.OnePerGroup && (req.OneGroup || req.NextSession || req.Session+req.Conversation+req.Group != "" || len(req.SequenceNumbers) > 0):

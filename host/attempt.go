@@ -109,7 +109,7 @@ func (a *attempts) attempt(ctx context.Context, own *attemptSlot, u *model.Unit,
 	a.throttle.ended(res, throttled)
 	handlerRan := a.database == nil || tx != nil
 	a.outages.applyPostponementRules(&res.Settlement, handlerRan)
-	if res.Fault != nil && errors.Is(res.Fault, ErrNotStarted) {
+	if res.Fault != nil && errors.Is(res.Fault, model.ErrNotStarted) {
 		res.Settlement.Refund = true
 	}
 	if res.InstanceLost {

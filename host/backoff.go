@@ -1,7 +1,6 @@
 package host
 
 import (
-	"context"
 	"math/rand/v2"
 	"time"
 )
@@ -27,15 +26,3 @@ func (b *backoff) pause() time.Duration {
 
 // reset restarts the backoff from its first delay.
 func (b *backoff) reset() { b.next = 0 }
-
-// sleep waits for d or the end of ctx, and reports whether d passed.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

@@ -52,7 +52,7 @@ func (b *circuitBreaker) retryAt() time.Time {
 // nextPause returns how long the breaker stays open after fault.
 func (b *circuitBreaker) nextPause(fault error) time.Duration {
 	first, last := noAnswerFirst, noAnswerLast
-	if errors.Is(fault, ErrNotStarted) {
+	if errors.Is(fault, model.ErrNotStarted) {
 		first, last = notStartedFirst, notStartedLast
 	}
 	b.lastPause = min(max(2*b.lastPause, first), last)

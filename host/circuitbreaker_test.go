@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // sick is a plugin whose attempts have a fault until it is healed.
@@ -44,7 +45,7 @@ func (s *sick) Close(context.Context) error { return nil }
 func TestAPluginThatDoesNotStartCountsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		plugin := newSick(fmt.Errorf("%w: Trap: unreachable", ErrNotStarted))
+		plugin := newSick(fmt.Errorf("%w: Trap: unreachable", model.ErrNotStarted))
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 1}))
 		b.send("q", "g", 3)
 		begin := time.Now()
@@ -81,7 +82,7 @@ func TestAPluginThatDoesNotStartCountsNothing(t *testing.T) {
 type lateFault struct{ *sick }
 
 func (l lateFault) Run(ctx context.Context, inv *Invocation) Result {
-	sleep(ctx, time.Second)
+	sleep.For(ctx, time.Second)
 	return l.sick.Run(ctx, inv)
 }
 
@@ -89,7 +90,7 @@ func (l lateFault) Run(ctx context.Context, inv *Invocation) Result {
 func TestAVersionDoesNotRestForTheOneBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		r := start(t, b, one(PluginConfig{Runner: lateFault{newSick(ErrNotStarted)}, MaxReaders: 1}))
+		r := start(t, b, one(PluginConfig{Runner: lateFault{newSick(model.ErrNotStarted)}, MaxReaders: 1}))
 		b.send("q", "g", 1)
 		synctest.Wait()
 		if _, err := r.host.SetRunner("q", &fakeRunner{}); err != nil {
@@ -106,7 +107,7 @@ func TestAVersionDoesNotRestForTheOneBefore(t *testing.T) {
 func TestAnotherVersionIsTriedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		plugin := newSick(fmt.Errorf("%w: Trap: unreachable", ErrNotStarted))
+		plugin := newSick(fmt.Errorf("%w: Trap: unreachable", model.ErrNotStarted))
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 1}))
 		b.send("q", "g", 3)
 		r.until(time.Minute, "pauses of 16 s", func() bool { return plugin.tries.Load() >= 5 })
@@ -129,7 +130,7 @@ func TestAnotherVersionIsTriedAtOnce(t *testing.T) {
 func TestAnOpenBreakerReceivesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		plugin := newSick(ErrNotStarted)
+		plugin := newSick(model.ErrNotStarted)
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 8}))
 		b.send("q", "", 100)
 		r.until(time.Second, "an open breaker", func() bool { return r.info("q").Fault != "" })
@@ -150,7 +151,7 @@ func TestAnOpenBreakerReceivesNothing(t *testing.T) {
 func TestASilentBrokerIsTriedSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeBroker("q")
-		plugin := newSick(fmt.Errorf("%w: no answer", ErrNoAnswer))
+		plugin := newSick(fmt.Errorf("%w: no answer", model.ErrNoAnswer))
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 1}))
 		b.send("q", "g", 1)
 		begin := time.Now()
@@ -179,7 +180,7 @@ func TestAnAttemptFromBeforeTheBreakerOpenedDoesNotCloseIt(t *testing.T) {
 				time.Sleep(500 * time.Millisecond)
 				return Result{}
 			}
-			return Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: ErrNotStarted}
+			return Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: model.ErrNotStarted}
 		}}
 		r := start(t, b, one(PluginConfig{Runner: plugin, MaxReaders: 2}))
 		b.send("q", "", 2)

@@ -16,7 +16,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 		{Name: "b", Queue: "q", Runner: &fakeRunner{}, MaxReaders: 40_000},
 		{Name: "c", Queue: "r", Runner: &fakeRunner{}, Top: -1},
 	}})
-	if !errors.Is(err, ErrConfig) {
+	if !errors.Is(err, errConfig) {
 		t.Fatalf("got %v, want ErrConfig", err)
 	}
 	for _, want := range []string{
@@ -39,7 +39,7 @@ func TestALeaseOutsideItsRangeIsRefused(t *testing.T) {
 	}
 	for _, lease := range []time.Duration{-1, time.Millisecond, model.MinLease - 1} {
 		_, err := New(Config{Readers: newFakeBroker(), Waker: newFakeBroker(), Lease: lease})
-		if !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), "at least 1s") {
+		if !errors.Is(err, errConfig) || !strings.Contains(err.Error(), "at least 1s") {
 			t.Errorf("%v: got %v", lease, err)
 		}
 	}

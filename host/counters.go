@@ -65,8 +65,8 @@ type MonitorInfo struct {
 	SparesMade    int64 // spare instances created to replace ones that attempts lost
 	SparesTaken   int64 // spare instances that an attempt then used
 
-	Compilation *Compilation // of the plugin's module; nil before that, and when the runner compiles nothing
-	Inspection  *Inspection  // nil when the runner is not Inspected
+	Compilation *model.Compilation // of the plugin's module; nil before that, and when the runner compiles nothing
+	Inspection  *Inspection        // nil when the runner is not Inspected
 
 	ReadersStarted int64
 	ReadersStopped int64
@@ -85,22 +85,4 @@ type MonitorInfo struct {
 	LastEmpty     time.Time // last fetch that found nothing; zero: never
 
 	waitsFor, fetchError string
-}
-
-// Pooled is a Runner that keeps instances.
-type Pooled interface {
-	// Instances returns the number of idle and busy instances.
-	Instances() (idle, busy int)
-}
-
-// Compiled is a Runner that compiles its module.
-type Compiled interface {
-	// Compilation describes the module's compilation, or returns nil until it is done.
-	Compilation() *Compilation
-}
-
-// Compilation is how a module was compiled.
-type Compilation struct {
-	Took   time.Duration
-	Cached bool // the code was in the cache folder
 }

@@ -20,7 +20,7 @@ type Database interface {
 
 // Transaction is the database transaction of one attempt. The host calls Handled and then End, once each.
 type Transaction interface {
-	SQL
+	model.SQL
 	// Unit returns the messages that the handler gets: those that no earlier transaction has handled.
 	Unit() *model.Unit
 	// Handled extends the handler's result to the whole unit, and turns it into a failure if a statement failed.
@@ -77,11 +77,4 @@ func (a *attempts) endTransaction(ctx context.Context, p *plugin, tx Transaction
 	if revised, ok := span.(Revised); ok {
 		revised.Revise(res)
 	}
-}
-
-// PoolInfo describes the connections that a host's attempts have to one database.
-type PoolInfo struct {
-	Database        string
-	Used, Idle, Max int
-	Waiting         int // attempts that wait for a connection
 }

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 func TestASlowUnitDelaysNoOther(t *testing.T) {
@@ -118,7 +119,7 @@ func TestOrderOfAGroupSurvivesEverything(t *testing.T) {
 			n++
 			fails, takes := n%13 == 0, time.Duration(n%5)*100*time.Microsecond
 			mu.Unlock()
-			if !sleep(ctx, takes) || fails {
+			if !sleep.For(ctx, takes) || fails {
 				return model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonTrap}
 			}
 			mu.Lock()

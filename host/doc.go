@@ -1,7 +1,9 @@
 // Package host runs plugins on queues. It owns when a reader starts and stops, each attempt and its limits, and the drain at the end.
 //
-// It depends on the interfaces of package broker, a Runner for each plugin (package host/guest) and an Observer (package tracing). It knows no
-// Redis and no WebAssembly. The command calls it, and so may any program that embeds Parley: New, then Run.
+// A program embeds a host with parley.NewServer; the names here are for Parley's own packages, and may change.
+//
+// It depends on the store's interfaces in internal/model, a Runner for each plugin (package host/guest) and an Observer (package tracing). It
+// knows no Redis and no WebAssembly. Call New, then Run.
 //
 // # Parts
 //

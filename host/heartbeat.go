@@ -13,8 +13,8 @@ import (
 	"parley/internal/model"
 )
 
-// HeartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.
-const HeartbeatInterval = time.Second
+// heartbeatInterval is how often a host with Config.Hosts publishes the monitors that changed.
+const heartbeatInterval = time.Second
 
 const (
 	heartbeatKeepAlive = 5 * time.Second // longest silence when nothing changes
@@ -72,7 +72,7 @@ func (b *heartbeat) start(ctx context.Context) (stop func()) {
 }
 
 func (b *heartbeat) run(ctx context.Context) {
-	tick := time.NewTicker(HeartbeatInterval)
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	for {
 		b.publish(ctx, time.Now())

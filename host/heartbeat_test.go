@@ -77,18 +77,18 @@ func TestHeartbeatsCarryOnlyChanges(t *testing.T) {
 		}
 	}
 	expect("first", 0, 2)
-	expect("no change", HeartbeatInterval)
+	expect("no change", heartbeatInterval)
 	_ = h.Activate("a", false)
-	expect("one change", HeartbeatInterval, 1)
+	expect("one change", heartbeatInterval, 1)
 	expect("keep-alive", heartbeatKeepAlive, 0)
 	expect("resync", heartbeatResync, 2)
 	hosts.err = errors.New("down")
 	expect("failure", heartbeatKeepAlive, 0)
 	hosts.err = nil
-	expect("after a failure", HeartbeatInterval, 2)
+	expect("after a failure", heartbeatInterval, 2)
 	h.heartbeat.monitors = func() []MonitorInfo { return h.Monitors()[1:] }
-	expect("a removal", HeartbeatInterval, 0)
-	expect("no further change", HeartbeatInterval)
+	expect("a removal", heartbeatInterval, 0)
+	expect("no further change", heartbeatInterval)
 	for range 3 {
 		expect("resync", 2*removalMemory, 1)
 	}

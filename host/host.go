@@ -160,7 +160,7 @@ func (h *Host) SetMaxReaders(queue string, n int) error {
 		return err
 	}
 	if n < 0 || n > MaxReadersLimit {
-		return fmt.Errorf("%w: max readers %d is outside 0…%d", ErrConfig, n, MaxReadersLimit)
+		return fmt.Errorf("%w: max readers %d is outside 0…%d", errConfig, n, MaxReadersLimit)
 	}
 	m.setMax(n)
 	return nil
@@ -220,7 +220,7 @@ func (h *Host) monitor(queue string) (*monitor, error) {
 	return m, nil
 }
 
-func noPlugin(queue string) error { return fmt.Errorf("%w: %s", ErrNoPlugin, queue) }
+func noPlugin(queue string) error { return fmt.Errorf("%w: %s", errNoPlugin, queue) }
 
 // wake handles the broker's wake-up for a queue, or for all queues if queue is "".
 func (h *Host) wake(queue string) {

@@ -16,7 +16,7 @@ func TestAnIdleQueueCostsNoCalls(t *testing.T) {
 			c.Maintainer, c.PollInterval = nil, time.Hour
 		})
 		b.send("q", "", 10)
-		time.Sleep(DefaultIdleTimeout + 10*time.Millisecond)
+		time.Sleep(defaultIdleTimeout + 10*time.Millisecond)
 		if i := r.info("q"); i.Readers != 0 || i.State != Inactive {
 			t.Errorf("after the idle timeout: got %d readers, %s; want 0, INACTIVE", i.Readers, i.State)
 		}

@@ -37,7 +37,7 @@ func (h handler) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	}
 	if e != nil {
 		if err := inv.Effects.CheckEffect(ctx, inv.Unit, e); model.Unanswered(err) {
-			return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: fmt.Errorf("%w: %w", host.ErrNoAnswer, err)}
+			return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRelease}, Fault: fmt.Errorf("%w: %w", model.ErrNoAnswer, err)}
 		} else if err != nil {
 			return host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError, FailText: err.Error()}}
 		}

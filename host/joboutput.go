@@ -59,6 +59,6 @@ func (o *attemptOutput) finish(res *Result) {
 	}
 	res.Settlement = model.Settlement{Unit: res.Settlement.Unit, Verdict: model.VerdictRelease}
 	if !errors.Is(err, broker.ErrLockLost) {
-		res.Fault = fmt.Errorf("%w: %w", ErrNoAnswer, err)
+		res.Fault = fmt.Errorf("%w: %w", model.ErrNoAnswer, err)
 	}
 }

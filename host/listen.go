@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"log/slog"
+
+	"parley/internal/system/sleep"
 )
 
 // listen takes wake-ups until ctx ends. When the subscription breaks, it subscribes again and has every queue polled, since any wake-up may have been
@@ -15,7 +17,7 @@ func (h *Host) listen(ctx context.Context) {
 			return
 		}
 		h.limitedLog.write(slog.LevelError, "wakes", 1, "wake-ups were interrupted", slog.Any("error", err))
-		if !sleep(ctx, pauses.pause()) {
+		if !sleep.For(ctx, pauses.pause()) {
 			return
 		}
 		h.poller.pollNow()

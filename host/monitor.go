@@ -85,17 +85,10 @@ func (m *monitor) info() MonitorInfo {
 	for k := range c.settled {
 		i.Settled[model.Consequence(k)] = c.settled[k].Load()
 	}
-	if pool, ok := p.runner.(Pooled); ok {
-		i.Idle, i.Busy = pool.Instances()
-	}
-	if s, ok := p.runner.(Spared); ok {
-		i.SparesMade, i.SparesTaken = s.Spares()
-	}
-	if c, ok := p.runner.(Compiled); ok {
-		i.Compilation = c.Compilation()
-	}
 	if r, ok := p.runner.(Inspected); ok {
-		i.Inspection = new(r.Inspect())
+		state := r.Inspect()
+		i.Inspection, i.Idle, i.Busy = &state, state.Idle, state.Busy
+		i.SparesMade, i.SparesTaken, i.Compilation = state.SparesMade, state.SparesTaken, state.Compilation
 	}
 	m.activation.describe(&i)
 	i.waitsFor = waitsFor(m.database, p, i.Running, i.MaxReaders)

@@ -9,18 +9,6 @@ import (
 	"parley/internal/model"
 )
 
-// Outage describes the unavailable destination that postponed an attempt.
-type Outage struct {
-	// Partial means that the outage affects only one tenant, or one of many destinations, so the plugin is not throttled.
-	Partial bool
-	// Unanswered says that a request was sent and got no response, so it may have taken effect.
-	Unanswered bool
-	// Limit is the config key of the timeout that ended that request, or "".
-	Limit string
-	// Recovered reports whether the destination's circuit breaker has closed since. nil: there is none.
-	Recovered func() bool
-}
-
 const (
 	maxWatchedBackoffs = 100_000 // per plugin; further backoffs are not shortened
 	recoveryPoll       = 250 * time.Millisecond

@@ -93,8 +93,9 @@ func (r *reader) openReader() (model.Reader, error) {
 	ctx, cancel := context.WithTimeout(r.life.receiving, r.lease)
 	defer cancel()
 	options := r.options
+	options.Process = workernote.ThisProcess
 	options.Slots, options.Limit = r.pace.affordable(r.control.wantedSlots), r.events.maxSlots()
-	rd, err := r.broker.OpenReader(workernote.ForThisProcess(ctx), r.queue, options)
+	rd, err := r.broker.OpenReader(ctx, r.queue, options)
 	if err == nil && rd != nil {
 		r.log.write(slog.LevelDebug, "reader opened", slog.String("reader", rd.Name()), slog.Int("slots", rd.Slots()))
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"parley/internal/system/sleep"
 )
 
 // RestoreFunc defines the entities of a namespace again, after the broker has lost them.
@@ -38,7 +40,7 @@ func (r *restorer) run(ctx context.Context) {
 			continue
 		}
 		r.restore(ctx)
-		if !sleep(ctx, time.Second) {
+		if !sleep.For(ctx, time.Second) {
 			return
 		}
 	}

@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"errors"
 	"io"
 	"time"
 
@@ -41,14 +40,14 @@ type Invocation struct {
 	Clock  func() time.Time // the time that the handler reads; nil: Now
 	Random io.Reader        // the random bytes that the handler reads; nil: those of the system
 
-	FairKey   string          // the unit's fairness key as PROPERTY=VALUE, for a Caller on a fair queue; else ""
-	Namespace string          // part of idempotency keys
-	HTTP      HTTPInterceptor // nil: calls are sent
-	SQL       SQL             // the attempt's database transaction; nil: it has none
-	Progress  func([]byte)    // gets what ReportProgress accepts; nil: it is dropped
-	Output    func([]byte)    // gets what AppendOutput accepts, one call at a time, and must not keep it; nil: it is dropped
-	Recorder  Recorder        // gets the handler's log lines; nil: only the host's log does
-	Workflow  *workflow.Call  // lets the handler of a job run as a workflow; nil: it cannot
+	FairKey   string                // the unit's fairness key as PROPERTY=VALUE, for a runner that calls out, on a fair queue; else ""
+	Namespace string                // part of idempotency keys
+	HTTP      model.HTTPInterceptor // nil: calls are sent
+	SQL       model.SQL             // the attempt's database transaction; nil: it has none
+	Progress  func([]byte)          // gets what ReportProgress accepts; nil: it is dropped
+	Output    func([]byte)          // gets what AppendOutput accepts, one call at a time, and must not keep it; nil: it is dropped
+	Recorder  Recorder              // gets the handler's log lines; nil: only the host's log does
+	Workflow  *workflow.Call        // lets the handler of a job run as a workflow; nil: it cannot
 
 	// IsLastAttempt reports whether a rollback of the unit could dead-letter a message or turn the queue OFF. nil: it always could.
 	IsLastAttempt func(context.Context, *model.Unit) bool
@@ -109,14 +108,14 @@ type EffectChecker interface {
 // Result is an attempt's outcome and diagnostics.
 type Result struct {
 	Settlement model.Settlement
-	Fuel       uint64        // work units used; 0 when the plugin is not metered
-	Elapsed    time.Duration // of the guest call
-	Usage      Usage         // of its limits
-	Trap       string        // the trap's own text; "" when there was none
-	Logs       []LogLine     // what the guest logged, bounded
-	Spans      []GuestSpan   // custom spans the guest opened
-	Calls      []HTTPCall    // outbound calls, in the order of their start
-	Statements []SQLCall     // that the handler ran in its database transaction
+	Fuel       uint64           // work units used; 0 when the plugin is not metered
+	Elapsed    time.Duration    // of the guest call
+	Usage      model.Usage      // of its limits
+	Trap       string           // the trap's own text; "" when there was none
+	Logs       []model.LogLine  // what the guest logged, bounded
+	Spans      []GuestSpan      // custom spans the guest opened
+	Calls      []model.HTTPCall // outbound calls, in the order of their start
+	Statements []model.SQLCall  // that the handler ran in its database transaction
 	// OmittedStatements counts the quick ones that Statements has no room for.
 	OmittedStatements int
 	// Attributes are those that the guest has set on the attempt's own span.
@@ -128,7 +127,7 @@ type Result struct {
 	// CircuitOpen says that the attempt was postponed by an open circuit breaker, without a call.
 	CircuitOpen bool
 	// Outage is nil unless a destination postponed the attempt.
-	Outage *Outage
+	Outage *model.Outage
 	// InstanceLost means that the attempt's instance was discarded. A Spared runner then prepares a replacement.
 	InstanceLost bool
 	// OnCommit, unless it is nil, must be told once the broker has committed the unit.
@@ -142,22 +141,4 @@ type Result struct {
 type CommitListener interface {
 	// Committed gets the settlement that the broker has accepted.
 	Committed(s *model.Settlement)
-}
-
-// Faults of attempts. None counts as a failure of the message.
-var (
-	// ErrNotStarted is the fault of an attempt whose plugin failed before its handler was entered: it could not be instantiated or
-	// initialized.
-	ErrNotStarted = errors.New("the plugin does not start")
-	// ErrNoAnswer is the fault of an attempt that was ended because the broker did not answer a request of the handler.
-	ErrNoAnswer = errors.New("the broker did not answer the handler")
-)
-
-// LogLine is one line a guest logged, or one of its stdout or stderr.
-type LogLine struct {
-	Time   time.Time
-	Level  int    // slog's numbers: −4 debug, 0 info, 4 warn, 8 error
-	Stream string // "log", "stdout" or "stderr"
-	Text   string
-	Span   int // the GuestSpan that was active, from 1; 0: none
 }

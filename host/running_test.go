@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // fakeRunner is a plugin that is a Go function.
@@ -38,7 +39,7 @@ func (f *fakeRunner) Close(context.Context) error { return nil }
 // sleeps is a handler that takes d and gives up when its context ends.
 func sleeps(d time.Duration) func(context.Context, *Invocation) model.Settlement {
 	return func(ctx context.Context, _ *Invocation) model.Settlement {
-		if !sleep(ctx, d) {
+		if !sleep.For(ctx, d) {
 			return model.Settlement{Verdict: model.VerdictRelease}
 		}
 		return model.Settlement{}

@@ -11,13 +11,6 @@ import (
 // A run is consecutive units of one session that are fetched, and later settled, by one call each (model.Unit.Following). Without runs, a session
 // advances by one message per round trip.
 
-// Isolated is implemented by a Runner whose attempts may be unable to affect or observe anything but their unit and its staged effects. A host can
-// then start a session's next message before the commit of the previous one is confirmed, because discarding an attempt leaves no trace.
-type Isolated interface {
-	// IsIsolated reports whether the plugin is confined in this way.
-	IsIsolated() bool
-}
-
 // A run stops, and releases its remaining units, once it has taken this long or staged this much. That bounds the delay of its commits, and
 // the script that settles it.
 const (

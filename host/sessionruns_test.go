@@ -17,7 +17,7 @@ type isolatedRunner struct {
 	isolated bool
 }
 
-func (r isolatedRunner) IsIsolated() bool { return r.isolated }
+func (r isolatedRunner) Inspect() Inspection { return Inspection{IsIsolated: r.isolated} }
 
 // Each message carries its position in its session. The handler keeps the next position in the session's state and forwards the message; some
 // messages fail once.

@@ -54,12 +54,12 @@ type waitingUnit struct {
 type finished struct {
 	settlement model.Settlement
 	span       AttemptSpan
-	following  []finished    // the rest of its run, which the same turn must settle
-	recovered  func() bool   // see Outage; nil: its backoff is not watched
-	digest     string        // of the version that ran
-	logs       []LogLine     // in case its commit is rejected
-	start      time.Time     // of the attempt
-	inHandler  time.Duration // 0 if the runner does not say
+	following  []finished      // the rest of its run, which the same turn must settle
+	recovered  func() bool     // see Outage; nil: its backoff is not watched
+	digest     string          // of the version that ran
+	logs       []model.LogLine // in case its commit is rejected
+	start      time.Time       // of the attempt
+	inHandler  time.Duration   // 0 if the runner does not say
 	job        jobEvidence
 	onCommit   CommitListener // may be nil
 }

@@ -7,8 +7,6 @@ import "context"
 type Spared interface {
 	// MakeSpare creates an instance unless an idle one exists. It is safe for concurrent use, also with Run and Close.
 	MakeSpare(ctx context.Context)
-	// Spares returns how many were made and how many of them an attempt took.
-	Spares() (made, taken int64)
 }
 
 // maxSpareRequests is how many plugins may wait for a spare. Further ones get none, and their next attempt creates its own instance.

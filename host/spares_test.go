@@ -31,7 +31,7 @@ func (c *costly) MakeSpare(context.Context) {
 	c.made.Add(1)
 }
 
-func (c *costly) Spares() (made, taken int64) { return c.made.Load(), 0 }
+func (c *costly) Inspect() Inspection { return Inspection{SparesMade: c.made.Load()} }
 
 // TestSparesTakeTurns: one spare is made at a time, and a plugin that loses a thousand instances delays that of another by one.
 func TestSparesTakeTurns(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"regexp"
 	"testing"
+
+	"parley/internal/model"
 )
 
 var (
@@ -21,12 +23,12 @@ var (
 
 func TestCheckSQL(t *testing.T) {
 	for _, text := range allowedStatements {
-		if err := CheckSQL(text); err != nil {
+		if err := model.CheckSQL(text); err != nil {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
 	for _, text := range rejectedStatements {
-		if err := CheckSQL(text); !errors.Is(err, ErrSQLNotAllowed) {
+		if err := model.CheckSQL(text); !errors.Is(err, model.ErrSQLNotAllowed) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}
@@ -39,7 +41,7 @@ func FuzzCheckSQL(f *testing.F) {
 	}
 	skipped := regexp.MustCompile(`^(?:[ \t\n\r\f;]|--[^\n\r]*[\n\r])*$`)
 	f.Fuzz(func(t *testing.T, prefix string) {
-		if err := CheckSQL(prefix + "commit"); err == nil && skipped.MatchString(prefix) {
+		if err := model.CheckSQL(prefix + "commit"); err == nil && skipped.MatchString(prefix) {
 			t.Errorf("COMMIT is allowed behind %q", prefix)
 		}
 	})

@@ -31,8 +31,8 @@ type plugin struct {
 	digest   string
 	versions Versioned       // runner, if it implements Versioned
 	trial    *workflow.Trial // nil without a canary
-	callsOut bool            // see Caller
-	isolated bool            // see Isolated
+	callsOut bool            // see Inspection
+	isolated bool            // see Inspection
 
 	loadingSince time.Time // zero unless runner is a standIn
 	load         *Load     // nil unless it has replaced one
@@ -42,15 +42,10 @@ type plugin struct {
 type currentPlugin = atomic.Pointer[plugin]
 
 func newPlugin(r Runner) *plugin {
-	p := &plugin{runner: r, digest: r.Digest()}
+	state := inspect(r)
+	p := &plugin{runner: r, digest: r.Digest(), callsOut: state.CallsOut, isolated: state.IsIsolated}
 	p.versions, _ = r.(Versioned)
 	p.trial = Wrapper{r}.JobTrial()
-	if c, ok := r.(Caller); ok {
-		p.callsOut = c.CallsOut()
-	}
-	if i, ok := r.(Isolated); ok {
-		p.isolated = i.IsIsolated()
-	}
 	return p
 }
 

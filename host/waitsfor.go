@@ -2,9 +2,6 @@ package host
 
 import "parley/internal/diagnose/bottleneck"
 
-// memoryWaiter is a Runner whose attempts may wait for memory.
-type memoryWaiter interface{ WaitingForMemory() bool }
-
 // waitsFor returns the resource of this host that keeps the plugin from running more attempts, or "".
 func waitsFor(database Database, p *plugin, running, maxReaders int) string {
 	if database != nil && database.RefusedConnections() {
@@ -13,7 +10,7 @@ func waitsFor(database Database, p *plugin, running, maxReaders int) string {
 	if running == 0 {
 		return ""
 	}
-	if r, ok := p.runner.(memoryWaiter); ok && r.WaitingForMemory() {
+	if inspect(p.runner).WaitsForMemory {
 		return bottleneck.Memory
 	}
 	if database != nil && database.WaitingForConnection() {

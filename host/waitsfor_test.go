@@ -74,7 +74,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 
 type outOfMemory struct{ Runner }
 
-func (outOfMemory) WaitingForMemory() bool { return true }
+func (outOfMemory) Inspect() Inspection { return Inspection{WaitsForMemory: true} }
 
 type twoVersions struct{ Wrapper }
 

@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 func TestWidest(t *testing.T) {
@@ -61,7 +62,7 @@ func TestTheWindowKnowsTheRoundTrip(t *testing.T) {
 			p.hasDatabase = c.hasDatabase
 			p.latency.mean.Store(int64(c.unit))
 			p.roundTrip = &roundTrip{tasks: new(taskGroup), ping: func(ctx context.Context) error {
-				sleep(ctx, c.trip)
+				sleep.For(ctx, c.trip)
 				return nil
 			}}
 			p.sawBacklog(t.Context())

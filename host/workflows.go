@@ -39,7 +39,7 @@ func (a *attempts) runJob(ctx context.Context, p *plugin, inv *Invocation) Resul
 		res.Fault, res.Outage, res.CircuitOpen = nil, nil, false
 	}
 	if res.Settlement = settlement; model.Unanswered(err) && ctx.Err() == nil {
-		res.Fault = fmt.Errorf("%w: %w", ErrNoAnswer, err)
+		res.Fault = fmt.Errorf("%w: %w", model.ErrNoAnswer, err)
 	}
 	return res
 }

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -42,15 +43,6 @@ func (w Wrapper) MakeSpare(ctx context.Context) {
 	}
 }
 
-// Spares implements Spared by summing over the runners.
-func (w Wrapper) Spares() (made, taken int64) {
-	for r := range wrapped[Spared](w) {
-		m, t := r.Spares()
-		made, taken = made+m, taken+t
-	}
-	return made, taken
-}
-
 // CloseIdle implements IdleCloser.
 func (w Wrapper) CloseIdle(keep int) {
 	for _, r := range w {
@@ -71,49 +63,6 @@ func (w Wrapper) MaxAttempts() int {
 		return r.MaxAttempts()
 	}
 	return 0
-}
-
-// WaitingForMemory reports whether an attempt of any runner waits for room in the memory budget.
-func (w Wrapper) WaitingForMemory() bool {
-	for r := range wrapped[memoryWaiter](w) {
-		if r.WaitingForMemory() {
-			return true
-		}
-	}
-	return false
-}
-
-// CallsOut implements Caller: it reports whether any runner does.
-func (w Wrapper) CallsOut() bool {
-	for r := range wrapped[Caller](w) {
-		if r.CallsOut() {
-			return true
-		}
-	}
-	return false
-}
-
-// Instances implements Pooled by summing over the runners.
-func (w Wrapper) Instances() (idle, busy int) {
-	for r := range wrapped[Pooled](w) {
-		i, b := r.Instances()
-		idle, busy = idle+i, busy+b
-	}
-	return idle, busy
-}
-
-// Compilation implements Compiled by delegating to the current version.
-func (w Wrapper) Compilation() *Compilation {
-	if r, ok := w[0].(Compiled); ok {
-		return r.Compilation()
-	}
-	return nil
-}
-
-// IsIsolated implements Isolated. It is false with several versions, because comparing them would count attempts that the host discards.
-func (w Wrapper) IsIsolated() bool {
-	r, ok := w[0].(Isolated)
-	return len(w) == 1 && ok && r.IsIsolated()
 }
 
 // Version implements Versioned by delegating to the first runner.
@@ -137,4 +86,18 @@ func (w Wrapper) JobTrial() *JobTrial {
 		return r.JobTrial()
 	}
 	return nil
+}
+
+// Inspect implements Inspected. It describes the current version, with the instances of all. The versions share their circuit breakers.
+func (w Wrapper) Inspect() Inspection {
+	all := inspect(w[0])
+	for _, r := range w[1:] {
+		other := inspect(r)
+		all.IsIsolated = false // comparing versions would count attempts that the host discards
+		all.CallsOut, all.WaitsForMemory = all.CallsOut || other.CallsOut, all.WaitsForMemory || other.WaitsForMemory
+		all.Idle, all.Busy, all.Memory = all.Idle+other.Idle, all.Busy+other.Busy, all.Memory+other.Memory
+		all.SparesMade, all.SparesTaken = all.SparesMade+other.SparesMade, all.SparesTaken+other.SparesTaken
+		all.MemoryHolders = cmp.Or(all.MemoryHolders, other.MemoryHolders)
+	}
+	return all
 }

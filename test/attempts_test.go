@@ -38,7 +38,7 @@ func (spanRunner) Run(_ context.Context, inv *host.Invocation) host.Result {
 		res.Settlement = model.Settlement{Verdict: model.VerdictDeadLetter, Reason: "Declined"}
 	}
 	res.Spans = []host.GuestSpan{{Name: "book", Start: end.Add(-res.Elapsed), End: end, Attributes: []attribute.KeyValue{attribute.String("customer", string(m.Body))}}}
-	res.Statements = []host.SQLCall{{Text: "SELECT 1", Start: end.Add(-res.Elapsed), End: end, Span: 1}}
+	res.Statements = []model.SQLCall{{Text: "SELECT 1", Start: end.Add(-res.Elapsed), End: end, Span: 1}}
 	return res
 }
 

@@ -28,6 +28,7 @@ import (
 	"parley/broker"
 	"parley/internal/hidden/inclient"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/server"
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
@@ -292,7 +293,7 @@ func TestEveryHostPassesTraceContextOn(t *testing.T) {
 			s := x.start("queues: [{name: in}, {name: out}]", server.Handler{Queue: "in", Handler: parley.HandlerFunc(forward)})
 			x.send("a", "", map[string]string{"Traceparent": senderSpan, "tracestate": "v=1", "baggage": "a=1,b c,d=2"})
 			got := must(s.Client().Receive(t.Context(), api.ReceiveRequest{Path: "out", Wait: time.Minute}))[0].Stored.Properties
-			if tracing.TraceID(got) != senderTrace || got["tracestate"] != "v=1" || got["baggage"] != baggage {
+			if convert.TraceID(&broker.Message{Properties: got}) != senderTrace || got["tracestate"] != "v=1" || got["baggage"] != baggage {
 				t.Errorf("the handler's message has the properties %v", got)
 			}
 		})

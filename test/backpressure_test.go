@@ -254,7 +254,7 @@ func runSendingWorker(t *testing.T, host *workflow.Dispatcher, steps int) {
 		return []workflow.TaskCall{{Kind: "step", Name: "send"}}
 	}
 	for isFirst := true; t.Context().Err() == nil; {
-		tasks, _, _ := host.Receive(t.Context(), "in", 1, 1, time.Minute)
+		tasks, _, _ := host.Receive(t.Context(), "in", "", 1, 1, time.Minute)
 		for _, task := range tasks {
 			for token := task.LockToken; !task.Done; isFirst = false {
 				reply := workflow.TaskReply{Stamp: task.Stamp}

@@ -44,7 +44,7 @@ func testWorkflowSpans(t *testing.T, x *tracedHosts, hostCount int) {
 		{Calls: []workflow.TaskCall{{Kind: "throw", Data: "declined"}}},
 	} {
 		if task.Done {
-			tasks, _, err := hosts[0].Receive(t.Context(), "in", 1, 2, time.Minute)
+			tasks, _, err := hosts[0].Receive(t.Context(), "in", "", 1, 2, time.Minute)
 			check(err)
 			task, token = tasks[0], tasks[0].LockToken
 		}

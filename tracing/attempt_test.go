@@ -19,7 +19,7 @@ const producer = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 func parse(t *testing.T, tp string) trace.SpanContext {
 	t.Helper()
-	sc := extract(map[string]string{Traceparent: tp})
+	sc := extract(map[string]string{broker.PropertyTraceparent: tp})
 	if !sc.IsValid() {
 		t.Fatalf("traceparent %q is not valid", tp)
 	}
@@ -72,7 +72,7 @@ func TestFirstAttemptIsTheChildOfItsProducer(t *testing.T) {
 
 func TestRetriesLinkToTheProducerAndTheAttemptBefore(t *testing.T) {
 	first, second, third := setup(t, nil), setup(t, nil), setup(t, nil) // three hosts that share nothing
-	props := map[string]string{Traceparent: producer}
+	props := map[string]string{broker.PropertyTraceparent: producer}
 	tp1, _ := first.deliver([]broker.Message{message("m1", 0, props)}, failed(model.ReasonTrap, "unreachable"), model.RolledBack)
 	tp2, _ := second.deliver([]broker.Message{message("m1", 1, props)}, failed(model.ReasonHandlerError, "no"), model.RolledBack)
 	tp3, _ := third.deliver([]broker.Message{message("m1", 2, props)}, host.Result{}, model.Committed)
@@ -109,7 +109,7 @@ func TestRetriesLinkToTheProducerAndTheAttemptBefore(t *testing.T) {
 
 func TestAResubmittedMessageStartsANewTrace(t *testing.T) {
 	b := setup(t, nil)
-	m := message("m1", 0, map[string]string{Traceparent: producer})
+	m := message("m1", 0, map[string]string{broker.PropertyTraceparent: producer})
 	m.Resubmitted = 3
 	b.deliver([]broker.Message{m}, host.Result{}, model.Committed)
 	s := b.named("process orders")
@@ -185,18 +185,18 @@ func TestADeadHostsAttemptHasItsSpan(t *testing.T) { // G9
 
 func TestStagedMessagesCarryAContextOfTheirOwn(t *testing.T) {
 	b := setup(t, nil)
-	incoming := map[string]string{Traceparent: producer, "event": "push"}
+	incoming := map[string]string{broker.PropertyTraceparent: producer, "event": "push"}
 	custom := "00-0af7651916cd43dd8448eb211c80319c-1111111111111111-01"
 	mine := map[string]string{"event": "push"}
 	_, effects := b.deliver([]broker.Message{message("m1", 0, incoming)}, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
 		{Kind: model.EffectSendTo, Queue: "triaged", Message: broker.Outgoing{Properties: mine}},
 		{Kind: model.EffectPutState, Key: "k"},
 		{Kind: model.EffectSend, Conversation: "c1", Message: broker.Outgoing{Properties: incoming}},
-		{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Properties: map[string]string{Traceparent: custom}}},
+		{Kind: model.EffectSendTo, Queue: "own", Message: broker.Outgoing{Properties: map[string]string{broker.PropertyTraceparent: custom}}},
 	}}}, model.Committed)
 	for i, name := range map[int]string{0: "send triaged", 2: "send"} {
 		s := b.named(name)
-		if got := effects[i].Message.Properties[Traceparent]; got != traceparent(s.SpanContext) {
+		if got := effects[i].Message.Properties[broker.PropertyTraceparent]; got != traceparent(s.SpanContext) {
 			t.Errorf("%s: got traceparent %q, want %q", name, got, traceparent(s.SpanContext))
 		}
 		if s.SpanKind != trace.SpanKindProducer || s.Parent.SpanID() != b.named("process orders").SpanContext.SpanID() {
@@ -206,10 +206,10 @@ func TestStagedMessagesCarryAContextOfTheirOwn(t *testing.T) {
 			t.Errorf("%s: the handler's own properties are gone", name)
 		}
 	}
-	if got := effects[3].Message.Properties[Traceparent]; got != custom {
+	if got := effects[3].Message.Properties[broker.PropertyTraceparent]; got != custom {
 		t.Errorf("a context that the handler chose: got %q, want %q", got, custom)
 	}
-	if len(mine) != 1 || incoming[Traceparent] != producer {
+	if len(mine) != 1 || incoming[broker.PropertyTraceparent] != producer {
 		t.Error("the handler's or the producer's own map was changed")
 	}
 }
@@ -228,7 +228,7 @@ func TestLogLinesAreLimitedEvents(t *testing.T) {
 	b := setup(t, nil)
 	res := host.Result{}
 	for i := range 1000 {
-		res.Logs = append(res.Logs, host.LogLine{Time: epoch, Text: fmt.Sprint("line ", i), Stream: "log"})
+		res.Logs = append(res.Logs, model.LogLine{Time: epoch, Text: fmt.Sprint("line ", i), Stream: "log"})
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Committed)
 	s := b.named("process orders")
@@ -244,8 +244,8 @@ func TestABatchOfSeveralProducersIsARootWithLinks(t *testing.T) {
 	b := setup(t, nil)
 	other := "00-1af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 	b.deliver([]broker.Message{
-		message("m1", 0, map[string]string{Traceparent: producer}), message("m2", 0, map[string]string{Traceparent: other}),
-		message("m3", 0, map[string]string{Traceparent: producer}),
+		message("m1", 0, map[string]string{broker.PropertyTraceparent: producer}), message("m2", 0, map[string]string{broker.PropertyTraceparent: other}),
+		message("m3", 0, map[string]string{broker.PropertyTraceparent: producer}),
 	}, host.Result{}, model.Committed)
 	s := b.named("process orders")
 	if s.Parent.IsValid() || len(s.Links) != 3 || value(s, "messaging.batch.message_count") != "3" {
@@ -255,7 +255,7 @@ func TestABatchOfSeveralProducersIsARootWithLinks(t *testing.T) {
 
 func TestAProducersDecisionIsFollowed(t *testing.T) {
 	b := setup(t, nil)
-	tp, _ := b.deliver([]broker.Message{message("m1", 0, map[string]string{Traceparent: producer[:53] + "00"})}, host.Result{}, model.Committed)
+	tp, _ := b.deliver([]broker.Message{message("m1", 0, map[string]string{broker.PropertyTraceparent: producer[:53] + "00"})}, host.Result{}, model.Committed)
 	if !strings.HasSuffix(tp, "-00") || len(b.spans()) != 0 {
 		t.Errorf("got %s and %d spans, want the unsampled context and none", tp, len(b.spans()))
 	}
@@ -272,7 +272,7 @@ func TestProduce(t *testing.T) {
 	p := b.Produce("hooks", &m)
 	p.End(model.Receipt{SequenceNumber: 5, MessageID: "m9"}, nil)
 	s := b.named("send hooks")
-	if got := m.Properties[Traceparent]; got != traceparent(s.SpanContext) || m.Properties["event"] != "push" {
+	if got := m.Properties[broker.PropertyTraceparent]; got != traceparent(s.SpanContext) || m.Properties["event"] != "push" {
 		t.Errorf("properties: got %v, want the span's context beside event", m.Properties)
 	}
 	if s.SpanKind != trace.SpanKindProducer || value(s, "messaging.message.id") != "m9" {

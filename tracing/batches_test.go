@@ -83,7 +83,7 @@ func TestAContextThatABatchPassesOnIsKept(t *testing.T) {
 		senders := []map[string]string{sentBy(nthSender(0, true)), sentBy(nthSender(1, false))}
 		batch := []broker.Message{message("a", 0, senders[0]), message("b", 0, senders[1])}
 		own, sent := b.deliver(batch, sending(senders[1], senders[0], sentBy(producer)), model.Committed)
-		got := func(i int) string { return sent[i].Message.Properties[Traceparent] }
+		got := func(i int) string { return sent[i].Message.Properties[broker.PropertyTraceparent] }
 		if got(0) != nthSender(1, false) || got(1) != nthSender(0, true) || !strings.Contains(got(2), own[3:35]) {
 			t.Errorf("%s: the sends have %s, %s and %s", sampler, got(0), got(1), got(2))
 		}
@@ -93,7 +93,7 @@ func TestAContextThatABatchPassesOnIsKept(t *testing.T) {
 func TestAChainThroughBatchesIsBounded(t *testing.T) {
 	b := setup(t, func(*PipelineOptions) {})
 	properties := sentBy(producer)
-	for hop := 0; strings.Contains(properties[Traceparent], producer[3:35]); hop++ {
+	for hop := 0; strings.Contains(properties[broker.PropertyTraceparent], producer[3:35]); hop++ {
 		if hop > maxWorkflowSpans {
 			t.Fatal("the trace never ends")
 		}

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 // callKey says which series of http.client.request.duration a call adds to.
@@ -41,14 +42,14 @@ func (m *metrics) called(queue, plugin string, res *host.Result) {
 }
 
 // MeasureOmitted records a statement that the attempt's result has no room for. The database calls it while the handler runs.
-func (at *attempt) MeasureOmitted(s *host.SQLCall) { at.t.measureOmitted(at.queue, at.plugin, s) }
+func (at *attempt) MeasureOmitted(s *model.SQLCall) { at.t.measureOmitted(at.queue, at.plugin, s) }
 
 // MeasureOmitted is as for an attempt.
-func (u *untraced) MeasureOmitted(s *host.SQLCall) {
+func (u *untraced) MeasureOmitted(s *model.SQLCall) {
 	u.t.measureOmitted(u.told.Queue, u.told.Plugin, s)
 }
 
-func (t *Pipeline) measureOmitted(queue, plugin string, s *host.SQLCall) {
+func (t *Pipeline) measureOmitted(queue, plugin string, s *model.SQLCall) {
 	t.omittedStatements.Add(1)
 	if now, _ := t.statementTrouble.may(plugin); now && t.traces {
 		t.opt.Log.Info("an attempt has more SQL statements than its trace keeps; the quickest are left out", slog.String("plugin", plugin))
@@ -59,7 +60,7 @@ func (t *Pipeline) measureOmitted(queue, plugin string, s *host.SQLCall) {
 }
 
 // callSeries bounds every label: the handler chooses the method and the destination, and the server the status.
-func (m *metrics) callSeries(queue, plugin string, c *host.HTTPCall) *histogram {
+func (m *metrics) callSeries(queue, plugin string, c *model.HTTPCall) *histogram {
 	queue, plugin = m.groups.names(queue, plugin)
 	k := callKey{queue: queue, plugin: plugin, method: c.Method, host: c.Host, errorType: c.ErrorType, port: c.Port, status: c.Status}
 	if !slices.Contains(knownMethods, k.method) {
@@ -88,10 +89,10 @@ func (m *metrics) callSeries(queue, plugin string, c *host.HTTPCall) *histogram 
 	return h.(*histogram)
 }
 
-// statementSeries bounds the SQLSTATE, which a stored procedure can invent. host.CheckSQL bounds the verb.
-func (m *metrics) statementSeries(queue, plugin string, s *host.SQLCall) *histogram {
+// statementSeries bounds the SQLSTATE, which a stored procedure can invent. model.CheckSQL bounds the verb.
+func (m *metrics) statementSeries(queue, plugin string, s *model.SQLCall) *histogram {
 	queue, plugin = m.groups.names(queue, plugin)
-	k := statementKey{queue, plugin, s.Database, host.SQLVerb(s.Text), m.sqlStates.label(queue, s.State)}
+	k := statementKey{queue, plugin, s.Database, model.SQLVerb(s.Text), m.sqlStates.label(queue, s.State)}
 	h, ok := m.found.Load(k)
 	if !ok {
 		h, _ = m.found.LoadOrStore(k, m.statements.of(present(attr.Destination.String(label(queue)), attr.Plugin.String(label(plugin)),

@@ -22,8 +22,8 @@ func TestCallsAndStatementsAreTimedOnce(t *testing.T) {
 		result := func(v model.Verdict) *host.Result {
 			return &host.Result{
 				Settlement: model.Settlement{Verdict: v},
-				Calls:      []host.HTTPCall{{Method: "POST", Host: "api.test", Port: 443, Status: 200, Start: epoch, End: epoch.Add(2 * time.Second)}},
-				Statements: []host.SQLCall{{Database: "shop", Text: "update t", Start: epoch, End: epoch.Add(3 * time.Second)}},
+				Calls:      []model.HTTPCall{{Method: "POST", Host: "api.test", Port: 443, Status: 200, Start: epoch, End: epoch.Add(2 * time.Second)}},
+				Statements: []model.SQLCall{{Database: "shop", Text: "update t", Start: epoch, End: epoch.Add(3 * time.Second)}},
 			}
 		}
 		for _, commitFails := range []bool{false, true} {
@@ -53,8 +53,8 @@ func TestCallsHaveBoundedSeries(t *testing.T) {
 	b := setup(t, func(o *PipelineOptions) { o.Prometheus = "127.0.0.1:0" })
 	var res host.Result
 	for i := range 3 * maxReasonsOfQueue {
-		res.Calls = append(res.Calls, host.HTTPCall{Method: fmt.Sprint("M", i), Host: fmt.Sprintf("c%d.test", i), Port: 1 + i, Status: 600 + i%100})
-		res.Statements = append(res.Statements, host.SQLCall{Database: "shop", Text: "call p()", State: fmt.Sprintf("P%04d", i)})
+		res.Calls = append(res.Calls, model.HTTPCall{Method: fmt.Sprint("M", i), Host: fmt.Sprintf("c%d.test", i), Port: 1 + i, Status: 600 + i%100})
+		res.Statements = append(res.Statements, model.SQLCall{Database: "shop", Text: "call p()", State: fmt.Sprintf("P%04d", i)})
 	}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Committed)
 	for _, name := range []string{"http_client_request_duration_seconds_count", "db_client_operation_duration_seconds_count"} {

@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // knownMethods keep span names few: a handler can send any word as a method.
@@ -17,7 +17,7 @@ var knownMethods = []string{
 }
 
 // emitCall makes the client span of an HTTP call, with the id that the server saw in traceparent.
-func emitCall(parent *span, c *host.HTTPCall) {
+func emitCall(parent *span, c *model.HTTPCall) {
 	method, name := c.Method, c.Method
 	if !slices.Contains(knownMethods, method) {
 		method, name = "_OTHER", "HTTP"
@@ -42,8 +42,8 @@ func emitCall(parent *span, c *host.HTTPCall) {
 }
 
 // emitStatement makes the client span of an SQL statement. Its parameter values are never recorded.
-func emitStatement(parent *span, c *host.SQLCall) {
-	verb := host.SQLVerb(c.Text)
+func emitStatement(parent *span, c *model.SQLCall) {
+	verb := model.SQLVerb(c.Text)
 	attributes := []attribute.KeyValue{
 		attr.DBSystem.String("postgresql"), attr.Database.String(c.Database), attr.DBOperation.String(verb), attr.DBQuery.String(clean(c.Text)),
 	}

@@ -14,9 +14,9 @@ import (
 
 func TestEachCallIsAClientSpanWithTheIDThatWasSent(t *testing.T) {
 	b := setup(t, nil)
-	call := host.HTTPCall{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Start: epoch, End: epoch.Add(time.Second), SpanID: [8]byte{1}}
-	odd := host.HTTPCall{Method: "BREW", Scheme: "http", Host: "pot.test", Port: 80, ErrorType: "timeout", Start: epoch, End: epoch, SpanID: [8]byte{2}}
-	res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable}, Calls: []host.HTTPCall{call, odd}}
+	call := model.HTTPCall{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Start: epoch, End: epoch.Add(time.Second), SpanID: [8]byte{1}}
+	odd := model.HTTPCall{Method: "BREW", Scheme: "http", Host: "pot.test", Port: 80, ErrorType: "timeout", Start: epoch, End: epoch, SpanID: [8]byte{2}}
+	res := host.Result{Settlement: model.Settlement{Verdict: model.VerdictPostpone, FailReason: model.ReasonRemoteUnavailable}, Calls: []model.HTTPCall{call, odd}}
 	b.deliver([]broker.Message{message("m1", 0, nil)}, res, model.Postponed)
 
 	for name, want := range map[string]map[string]string{

@@ -59,7 +59,7 @@ func TestAWorkersRequestsStartNoTrace(t *testing.T) {
 		b.ObserveRequest(httptest.NewRequest("POST", "/", nil), "/v1/queues/{queue}/"+route)(200)
 	}
 	traced := httptest.NewRequest("POST", "/", nil)
-	traced.Header.Set(Traceparent, producer)
+	traced.Header.Set(broker.PropertyTraceparent, producer)
 	b.ObserveRequest(traced, "/v1/queues/{queue}/settle")(200)
 	if got := names(b.spans()); !slices.Equal(got, []string{"POST /v1/queues/{queue}/messages", "POST /v1/queues/{queue}/settle"}) {
 		t.Errorf("got the spans %v", got)

@@ -26,8 +26,8 @@ func TestACompactAttemptIsOneSpan(t *testing.T) {
 	b.deliver([]broker.Message{newer, older}, host.Result{
 		Elapsed:    250 * time.Millisecond,
 		Spans:      []host.GuestSpan{{Name: "look up", Start: epoch, End: epoch}},
-		Calls:      []host.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}},
-		Statements: []host.SQLCall{{Database: "shop", Text: "select 1"}},
+		Calls:      []model.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}},
+		Statements: []model.SQLCall{{Database: "shop", Text: "select 1"}},
 		Telemetry:  &host.GuestTelemetry{Attempt: host.GuestSpan{Failed: true, Error: "declined"}},
 		Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: "mail"}}},
 	}, model.Committed)

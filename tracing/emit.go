@@ -10,7 +10,6 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"parley/host"
 	"parley/internal/model"
 )
 
@@ -210,8 +209,8 @@ func (at *attempt) addLogs(s *span) (within map[int][]sdktrace.Event) {
 }
 
 // withoutLeastSevere leaves out n lines: the oldest below a warning, and then the oldest of all.
-func withoutLeastSevere(lines []host.LogLine, n int) []host.LogLine {
-	kept := make([]host.LogLine, 0, maxEvents)
+func withoutLeastSevere(lines []model.LogLine, n int) []model.LogLine {
+	kept := make([]model.LogLine, 0, maxEvents)
 	for _, l := range lines {
 		if n > 0 && slog.Level(l.Level) < slog.LevelWarn {
 			n--

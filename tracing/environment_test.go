@@ -104,7 +104,7 @@ func TestTheVariablesAreObeyed(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	b := setup(t, func(o *PipelineOptions) { o.Getenv = os.Getenv })
-	unsampled := message("m", 0, map[string]string{Traceparent: producer[:53] + "00"})
+	unsampled := message("m", 0, map[string]string{broker.PropertyTraceparent: producer[:53] + "00"})
 	b.deliver([]broker.Message{unsampled}, host.Result{}, model.Committed)
 	resource := map[string]string{}
 	for _, a := range b.named("process orders").Resource.Attributes() {

@@ -38,7 +38,7 @@ func TestOneBadStringCostsNoOtherSpan(t *testing.T) {
 			cutText := "你好"[:5]
 			span := b.Attempt(&host.Attempt{Queue: "q\xff\xfe", Plugin: "p\xff", Number: 1, Unit: &model.Unit{Messages: []broker.Message{bad}}, Start: epoch})
 			res := failed(model.ReasonHandlerError, "text \xff\xfe "+cutText)
-			res.Trap, res.Logs = "trap \xff", []host.LogLine{{Text: "line \xff", Stream: "\xfe"}}
+			res.Trap, res.Logs = "trap \xff", []model.LogLine{{Text: "line \xff", Stream: "\xfe"}}
 			res.Spans = []host.GuestSpan{{Name: "own \xff", Start: epoch, End: epoch}}
 			span.Ran(&res)
 			span.Settled(host.Settled{Consequence: model.DeadLettered, Start: epoch, End: epoch})
@@ -182,7 +182,7 @@ func TestTreePrinter(t *testing.T) {
 	m := broker.Outgoing{MessageID: "m1"}
 	b.Produce("orders", &m).End(model.Receipt{MessageID: "m1"}, nil)
 	res := failed(model.ReasonTrap, "unreachable")
-	res.Logs = []host.LogLine{{Time: epoch, Text: "about to fail", Stream: "log"}}
+	res.Logs = []model.LogLine{{Time: epoch, Text: "about to fail", Stream: "log"}}
 	b.deliver([]broker.Message{message("m1", 0, m.Properties)}, res, model.RolledBack)
 	b.deliver([]broker.Message{message("m1", 1, m.Properties)}, host.Result{}, model.Committed)
 	if err := b.Flush(t.Context()); err != nil {

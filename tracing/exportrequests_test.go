@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -45,7 +46,7 @@ func TestARequestThatIsTooLargeIsSplit(t *testing.T) {
 	}
 	var neverFits host.Result
 	for range maxEvents {
-		neverFits.Logs = append(neverFits.Logs, host.LogLine{Text: strings.Repeat("x", 1000)})
+		neverFits.Logs = append(neverFits.Logs, model.LogLine{Text: strings.Repeat("x", 1000)})
 	}
 	ending{res: neverFits}.run(b.Pipeline, "orders", items)
 	if err := b.Shutdown(t.Context()); err != nil {

@@ -40,7 +40,7 @@ func TestAGroupSharesItsSeriesAndNotItsSpans(t *testing.T) {
 		latency.Bounds = []float64{float64(n + 1)}
 		result := host.Result{
 			Settlement: model.Settlement{Verdict: model.VerdictCommit, Effects: []model.Effect{{Kind: model.EffectSendTo, Queue: name}}},
-			Calls:      []host.HTTPCall{{Method: "GET", Host: "example.com"}}, Statements: []host.SQLCall{{Text: "SELECT 1"}},
+			Calls:      []model.HTTPCall{{Method: "GET", Host: "example.com"}}, Statements: []model.SQLCall{{Text: "SELECT 1"}},
 			Telemetry: &host.GuestTelemetry{Digest: name, Stable: true, Metrics: []host.GuestSeries{measured("counter", "paid", 2), latency}},
 		}
 		s := b.Observer().Attempt(&host.Attempt{Queue: name, Plugin: name, Digest: name, Number: 1, Unit: &model.Unit{Messages: jobMessage("a")}, Start: epoch})

@@ -38,8 +38,8 @@ func TestAGuestsSpansAreATree(t *testing.T) {
 				{Name: "outer", ID: [8]byte{7}, OK: true, Events: []host.GuestEvent{{Name: "retry"}, {Link: producer}}},
 				{Name: "inner", Parent: 1, Kind: 3, Scope: "shop", Failed: true, Error: "declined", Attributes: []attribute.KeyValue{attribute.Int("amount", 5)}},
 			},
-			Calls:      []host.HTTPCall{{Method: "POST", Span: 2, SpanID: [8]byte{1}}},
-			Statements: []host.SQLCall{{Database: "shop", Text: "select 1", Span: 1}},
+			Calls:      []model.HTTPCall{{Method: "POST", Span: 2, SpanID: [8]byte{1}}},
+			Statements: []model.SQLCall{{Database: "shop", Text: "select 1", Span: 1}},
 		}, model.Committed)
 		for child, parent := range map[string]string{"outer": "guest stock", "inner": "outer", "POST": "inner", "SELECT shop": "outer"} {
 			if b.named(child).Parent.SpanID() != b.named(parent).SpanContext.SpanID() {
@@ -63,7 +63,7 @@ func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 	b := setup(t, nil)
 	b.waiting.add("stock", maxWaitingBytes) // which holds only for quick commits
 	events := []host.GuestEvent{{Link: producer, Tracestate: "a=1", DroppedAttributes: 5}}
-	lines := append([]host.LogLine{{Level: int(slog.LevelError), Text: "declined"}}, make([]host.LogLine, maxEvents)...)
+	lines := append([]model.LogLine{{Level: int(slog.LevelError), Text: "declined"}}, make([]model.LogLine, maxEvents)...)
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Logs: lines, Spans: []host.GuestSpan{
 		{Name: "root", TraceID: [16]byte{9}}, {Name: "child", TraceID: [16]byte{9}, Parent: 1, DroppedAttributes: 3, DroppedEvents: 4, Events: events},
 	}}, model.RolledBack)
@@ -83,7 +83,7 @@ func TestAGuestsRootSpanLinksAndCountsOfDrops(t *testing.T) {
 func TestAPluginsWaitingSpansAreBounded(t *testing.T) {
 	b := setup(t, nil)
 	deliver := func(id string) {
-		b.deliver([]broker.Message{message(id, 0, nil)}, host.Result{Spans: []host.GuestSpan{{Name: id}}, Calls: []host.HTTPCall{{Method: "GET", Span: 1}}}, model.Committed)
+		b.deliver([]broker.Message{message(id, 0, nil)}, host.Result{Spans: []host.GuestSpan{{Name: id}}, Calls: []model.HTTPCall{{Method: "GET", Span: 1}}}, model.Committed)
 	}
 	b.waiting.add("stock", maxWaitingBytes)
 	deliver("dropped")

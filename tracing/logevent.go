@@ -7,12 +7,12 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/logline"
 )
 
 // logEvent makes a span event of a guest's line. Its fields become attributes.
-func logEvent(line *host.LogLine) sdktrace.Event {
+func logEvent(line *model.LogLine) sdktrace.Event {
 	record := logline.Parse(line.Level, line.Text)
 	all := []attribute.KeyValue{
 		attr.LogMessage.String(clean(record.Message)), attr.LogSeverity.String(record.Level.String()), attr.LogStream.String(clean(line.Stream)),

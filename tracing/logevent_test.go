@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 func TestTheFieldsOfALineAreAttributesOfItsEvent(t *testing.T) {
-	event := logEvent(&host.LogLine{Stream: "stdout", Text: `{"level":"error","msg":"no stock","order":17,"log.stream":"other"}`})
+	event := logEvent(&model.LogLine{Stream: "stdout", Text: `{"level":"error","msg":"no stock","order":17,"log.stream":"other"}`})
 	var got []string
 	for _, a := range event.Attributes {
 		got = append(got, string(a.Key)+" "+a.Value.Type().String()+" "+a.Value.String())

@@ -29,7 +29,7 @@ type metrics struct {
 	totals *queueTotals // nil without OTLP
 
 	reloadFailed  atomic.Bool
-	pools         atomic.Pointer[func() []host.PoolInfo]
+	pools         atomic.Pointer[func() []model.PoolInfo]
 	missingQueues map[string]bool // see forgetDeletedQueues
 
 	mu       sync.Mutex // guards monitors
@@ -210,7 +210,7 @@ func present(all ...attribute.KeyValue) []attribute.KeyValue {
 	return some
 }
 
-// ScriptObserver returns the callback for model.Meter.ObserveScripts, or nil if metrics are off.
+// ScriptObserver returns the callback for the store's ObserveScripts, or nil if metrics are off.
 func (t *Pipeline) ScriptObserver() func(script string, took time.Duration) {
 	m := t.metrics
 	if m == nil {

@@ -82,7 +82,7 @@ func TestMetricsPage(t *testing.T) {
 	b.Watch(func() []host.MonitorInfo {
 		return []host.MonitorInfo{{
 			Queue: "orders", Plugin: "stock", State: host.ReceivesOccurring, MaxReaders: 8, Slots: 4, Running: 1, Idle: 2, Busy: 1, ReadersStarted: 9,
-			Compilation: &host.Compilation{Took: 1500 * time.Millisecond, Cached: true},
+			Compilation: &model.Compilation{Took: 1500 * time.Millisecond, Cached: true},
 		}}
 	})
 	b.deliver([]broker.Message{message("m1", 0, nil)}, host.Result{Fuel: 10}, model.Committed)

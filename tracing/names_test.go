@@ -51,9 +51,9 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 		}
 	})
 	b.Watch(func() []host.MonitorInfo {
-		return []host.MonitorInfo{{Queue: "orders", Plugin: "stock", Compilation: &host.Compilation{}}}
+		return []host.MonitorInfo{{Queue: "orders", Plugin: "stock", Compilation: &model.Compilation{}}}
 	})
-	b.WatchPools(func() []host.PoolInfo { return []host.PoolInfo{{Database: "shop"}} })
+	b.WatchPools(func() []model.PoolInfo { return []model.PoolInfo{{Database: "shop"}} })
 	b.metrics.clientSent("orders", 1, epoch, broker.ErrInvalid)
 	b.metrics.clientSent("t-a", 1, epoch, nil)
 	b.deliverTo("t-a", []broker.Message{message("m0", 0, nil)}, host.Result{}, model.Committed)
@@ -70,10 +70,10 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	m.Conversation, m.Group, m.SessionID, m.Type = targetHandle, "order-17", "session", "type"
 	m.WaitingSince, m.Kind, m.Body = epoch, broker.KindError, sbxml.Encode(409, "no stock")
 	res := failed(model.ReasonTrap, "unreachable")
-	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]host.LogLine, maxEvents+1)
+	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]model.LogLine, maxEvents+1)
 	res.Telemetry = &host.GuestTelemetry{Dropped: 1}
-	res.Calls = []host.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Path: "/charges", SpanID: [8]byte{1}}}
-	res.Statements = []host.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
+	res.Calls = []model.HTTPCall{{Method: "POST", Scheme: "https", Host: "api.test", Port: 443, Status: 503, Path: "/charges", SpanID: [8]byte{1}}}
+	res.Statements = []model.SQLCall{{Database: "shop", Text: "update parts set n = $1", State: "23514"}}
 	b.deliver([]broker.Message{m}, res, model.RolledBack)
 	ends := []model.Effect{{Kind: model.EffectBegin, Conversation: targetHandle, Group: "order-17"}, {Kind: model.EffectSend, Conversation: targetHandle, Message: broker.Outgoing{Type: "answer"}}, {Kind: model.EffectEnd, Conversation: targetHandle, Code: 409}}
 	b.deliverTo("news/Subscriptions/a", []broker.Message{message("m2", 0, nil)}, host.Result{Settlement: model.Settlement{Effects: ends}}, model.Committed)

@@ -22,7 +22,7 @@ func TestBatchesAreCutByBytes(t *testing.T) {
 	r := &receiver{}
 	b := setup(t, func(o *PipelineOptions) { o.OTLP, o.Exporter = r.serveGRPC(t), nil })
 	const attempts = 40
-	line := host.LogLine{Time: epoch, Text: strings.Repeat("é", maxText/2), Stream: "log"}
+	line := model.LogLine{Time: epoch, Text: strings.Repeat("é", maxText/2), Stream: "log"}
 	for i := range attempts {
 		res := host.Result{}
 		for range maxEvents {

@@ -10,6 +10,8 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
+
+	"parley/broker"
 )
 
 // request is an HTTP request that this process serves.
@@ -59,10 +61,10 @@ var quietRoute = regexp.MustCompile(`^/v1/(commands|queues/\{queue\}/(receive|se
 
 func (r *request) identify(header http.Header) {
 	// As W3C says, two traceparent headers are no valid one, and a tracestate counts only beside a valid one.
-	caller := carried{parent: strings.Join(header.Values(Traceparent), ","), state: strings.Join(header.Values(Tracestate), ",")}
+	caller := carried{parent: strings.Join(header.Values(broker.PropertyTraceparent), ","), state: strings.Join(header.Values(broker.PropertyTracestate), ",")}
 	r.parent = caller.context()
 	if !r.parent.IsValid() {
-		header.Del(Tracestate)
+		header.Del(broker.PropertyTracestate)
 		if quietRoute.MatchString(r.route) {
 			return
 		}
@@ -78,7 +80,7 @@ func (r *request) identify(header http.Header) {
 		r.context = contextOf(own, r.t.flags(own.trace, r.parent), r.parent.TraceState())
 	}
 	if r.context.IsValid() {
-		header.Set(Traceparent, traceparent(r.context))
+		header.Set(broker.PropertyTraceparent, traceparent(r.context))
 	}
 }
 

@@ -6,19 +6,21 @@ import (
 
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
+
+	"parley/broker"
 )
 
 func TestARequestIsTheChildOfItsCallerAndTheParentOfItsMessages(t *testing.T) {
 	b := setup(t, nil)
 	r := httptest.NewRequest("POST", "/v1/queues/orders/messages", nil)
-	r.Header.Set(Traceparent, producer)
+	r.Header.Set(broker.PropertyTraceparent, producer)
 	b.ObserveRequest(r, "/v1/queues/{queue}/messages")(503)
 
 	s := b.named("POST /v1/queues/{queue}/messages")
 	if got := traceparent(s.Parent); got != producer {
 		t.Errorf("parent: got %s, want the caller", got)
 	}
-	if got, want := r.Header.Get(Traceparent), traceparent(s.SpanContext); got != want {
+	if got, want := r.Header.Get(broker.PropertyTraceparent), traceparent(s.SpanContext); got != want {
 		t.Errorf("messages would carry %s, want %s", got, want)
 	}
 	if s.SpanKind != trace.SpanKindServer || s.Status.Code != codes.Error {
@@ -34,7 +36,7 @@ func TestACommandsPrivateCallStartsNoTrace(t *testing.T) {
 	if spans := b.spans(); len(spans) > 0 {
 		t.Fatalf("got %q", names(spans))
 	}
-	r.Header.Set(Traceparent, producer)
+	r.Header.Set(broker.PropertyTraceparent, producer)
 	b.ObserveRequest(r, route)(200)
 	if got := traceparent(b.named("POST " + route).Parent); got != producer {
 		t.Errorf("parent: got %s, want the caller", got)
@@ -45,12 +47,12 @@ func TestATracestateNeedsExactlyOneTraceparent(t *testing.T) {
 	b := setup(t, nil)
 	for count, isJoined := range []bool{false, true, false} {
 		r := httptest.NewRequest("POST", "/v1/queues/orders/messages", nil)
-		r.Header.Set(Tracestate, "vendor=1")
+		r.Header.Set(broker.PropertyTracestate, "vendor=1")
 		for range count {
-			r.Header.Add(Traceparent, producer)
+			r.Header.Add(broker.PropertyTraceparent, producer)
 		}
 		b.ObserveRequest(r, "/v1/queues/{queue}/messages")(201)
-		hasTrace, hasState := r.Header.Get(Traceparent)[:35] == producer[:35], r.Header.Get(Tracestate) != ""
+		hasTrace, hasState := r.Header.Get(broker.PropertyTraceparent)[:35] == producer[:35], r.Header.Get(broker.PropertyTracestate) != ""
 		if hasTrace != isJoined || hasState != isJoined {
 			t.Errorf("after %d traceparent headers, messages would carry %v", count, r.Header)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"go.opentelemetry.io/otel/metric"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // This file has the metrics of what the host itself uses: memory, CPU and database connections.
@@ -41,7 +41,7 @@ func (t *Pipeline) observeProcess(meter metric.Meter) error {
 }
 
 // WatchPools exports the host's database connections as metrics.
-func (t *Pipeline) WatchPools(pools func() []host.PoolInfo) {
+func (t *Pipeline) WatchPools(pools func() []model.PoolInfo) {
 	if t.metrics != nil {
 		t.metrics.pools.Store(&pools)
 	}
@@ -57,7 +57,7 @@ func makePoolGauges(k *maker) poolGauges {
 	}
 }
 
-func (g *poolGauges) readPool(p host.PoolInfo, o metric.Observer) {
+func (g *poolGauges) readPool(p model.PoolInfo, o metric.Observer) {
 	name := attr.Database.String(label(p.Database))
 	o.ObserveInt64(g.connections, int64(p.Used), metric.WithAttributes(name, attr.State.String("used")))
 	o.ObserveInt64(g.connections, int64(p.Idle), metric.WithAttributes(name, attr.State.String("idle")))

@@ -27,7 +27,9 @@ func atRatio(t *testing.T, ratio float64) map[string]*bundle {
 	return map[string]*bundle{"own": setup(t, func(o *PipelineOptions) { o.Ratio = ratio }), "provider": provider}
 }
 
-func sentBy(traceparent string) map[string]string { return map[string]string{Traceparent: traceparent} }
+func sentBy(traceparent string) map[string]string {
+	return map[string]string{broker.PropertyTraceparent: traceparent}
+}
 
 var unsampledProducer = producer[:53] + "00"
 
@@ -64,7 +66,7 @@ func TestAFailureIsExportedWholeAtAnyRatio(t *testing.T) {
 	trap := failed(model.ReasonTrap, "unreachable")
 	trap.Trap = "wasm stack trace"
 	thrown := failed(model.ReasonHandlerError, "TypeError")
-	thrown.Logs = []host.LogLine{{Stream: "log", Level: int(slog.LevelError), Text: "TypeError\n    at handler.ts:1"}}
+	thrown.Logs = []model.LogLine{{Stream: "log", Level: int(slog.LevelError), Text: "TypeError\n    at handler.ts:1"}}
 	single := host.Result{Settlement: model.Settlement{Effects: []model.Effect{{Kind: model.EffectDeadLetter, Reason: "Unwanted"}}}}
 	for name, c := range map[string]struct {
 		res       host.Result
@@ -82,8 +84,8 @@ func TestAFailureIsExportedWholeAtAnyRatio(t *testing.T) {
 			t.Run(name+"/"+sampler, func(t *testing.T) {
 				b.deliver([]broker.Message{message("quick", 0, nil)}, host.Result{}, model.Committed)
 				res := c.res
-				res.Logs = append([]host.LogLine{{Time: epoch.Add(-time.Hour), Stream: "log", Text: "hello"}}, res.Logs...)
-				res.Spans, res.Calls = []host.GuestSpan{{Name: "own", Start: epoch, End: epoch}}, []host.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}}
+				res.Logs = append([]model.LogLine{{Time: epoch.Add(-time.Hour), Stream: "log", Text: "hello"}}, res.Logs...)
+				res.Spans, res.Calls = []host.GuestSpan{{Name: "own", Start: epoch, End: epoch}}, []model.HTTPCall{{Method: "GET", SpanID: [8]byte{1}}}
 				tp, _ := b.deliver([]broker.Message{message("m1", 0, nil)}, res, c.ends)
 				s := b.named("process orders")
 				for _, name := range []string{"process orders", "own", "GET"} {

@@ -37,14 +37,14 @@ func (s tracedSender) Send(ctx context.Context, queue string, msgs ...broker.Out
 
 func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []broker.Outgoing) ([]model.Receipt, error) {
 	msgs = slices.Clone(msgs) // do not modify the caller's messages
-	shared := map[carried]*production{}
+	shared := map[carried]*sharedSpan{}
 	for i := range msgs {
 		c := carriedBy(msgs[i].Properties)
 		if p := shared[c]; p != nil {
 			p.add(&msgs[i])
 			continue
 		}
-		shared[c] = &production{s.t.produce(ctx, queue, &msgs[i]), i}
+		shared[c] = &sharedSpan{s.t.produce(ctx, queue, &msgs[i]), i}
 	}
 	receipts, err := s.Sender.Send(ctx, queue, msgs...)
 	for _, p := range shared {
@@ -57,8 +57,8 @@ func (s tracedSender) sendWithSpans(ctx context.Context, queue string, msgs []br
 	return receipts, err
 }
 
-// production is one span of a Send call, with the first message that it covers.
-type production struct {
+// sharedSpan is one span of a Send call, with the first message that it covers.
+type sharedSpan struct {
 	*production
 	first int
 }

@@ -31,7 +31,7 @@ func TestAnUnsampledAttemptIsCountedAndPassesItsContextOn(t *testing.T) {
 	unasked(b, "m1", model.Committed)
 	unasked(b, "m2", model.Committed, sent...)
 	unasked(b, "m3", model.Lost)
-	if parse(t, sent[0].Message.Properties[Traceparent]).IsSampled() {
+	if parse(t, sent[0].Message.Properties[broker.PropertyTraceparent]).IsSampled() {
 		t.Error("what it sends is sampled")
 	}
 	if s := b.metrics.seriesOf(attemptKey{queue: "orders", plugin: "stock", outcome: "committed"}); s.attempts.Load() != 2 || s.fuel.Load() != 30 {

@@ -13,13 +13,6 @@ import (
 	"parley/internal/model"
 )
 
-// Names of the message properties that carry the context, as W3C Trace Context and W3C Baggage spell them.
-const (
-	Traceparent = broker.PropertyTraceparent
-	Tracestate  = broker.PropertyTracestate
-	Baggage     = broker.PropertyBaggage
-)
-
 var w3c propagation.TraceContext
 
 // carried is a message's trace context, as raw property values.
@@ -32,7 +25,7 @@ func carriedBy(props map[string]string) (c carried) {
 		for _, f := range [...]struct {
 			name string
 			to   *string
-		}{{Traceparent, &c.parent}, {Tracestate, &c.state}, {Baggage, &c.baggage}} {
+		}{{broker.PropertyTraceparent, &c.parent}, {broker.PropertyTracestate, &c.state}, {broker.PropertyBaggage, &c.baggage}} {
 			if len(k) == len(f.name) && (k == f.name || *f.to == "" && strings.EqualFold(k, f.name)) {
 				*f.to = v
 			}
@@ -55,9 +48,9 @@ func (c *carried) context() trace.SpanContext {
 	if c.parent == "" {
 		return trace.SpanContext{}
 	}
-	carrier := propagation.MapCarrier{Traceparent: c.parent}
+	carrier := propagation.MapCarrier{broker.PropertyTraceparent: c.parent}
 	if c.state != "" {
-		carrier[Tracestate] = c.state
+		carrier[broker.PropertyTracestate] = c.state
 	}
 	return trace.SpanContextFromContext(w3c.Extract(context.Background(), carrier))
 }
@@ -65,15 +58,15 @@ func (c *carried) context() trace.SpanContext {
 // malformed lists the values of c that are not valid W3C, as "name: value", so that the span preserves them. sc is c.context().
 func (c *carried) malformed(sc trace.SpanContext) (all []string) {
 	if c.parent != "" && !sc.IsValid() {
-		all = append(all, Traceparent+": "+c.parent)
+		all = append(all, broker.PropertyTraceparent+": "+c.parent)
 	}
 	if c.state != "" {
 		if _, err := trace.ParseTraceState(c.state); err != nil {
-			all = append(all, Tracestate+": "+c.state)
+			all = append(all, broker.PropertyTracestate+": "+c.state)
 		}
 	}
 	if c.baggage != "" && !properBaggage(c.baggage) {
-		all = append(all, Baggage+": "+c.baggage)
+		all = append(all, broker.PropertyBaggage+": "+c.baggage)
 	}
 	return all
 }
@@ -111,29 +104,23 @@ func extract(props map[string]string) trace.SpanContext {
 	return c.context()
 }
 
-// TraceID returns the trace id in the traceparent of a message's properties, or "" if they have no valid one.
-func TraceID(props map[string]string) string {
-	id, _ := namesOf(extract(props))
-	return id
-}
-
 // inject returns a copy of props that carries sc in place of any context they had, and the baggage bag unless they have their own.
 func inject(props map[string]string, sc trace.SpanContext, bag string) map[string]string {
 	out := make(map[string]string, len(props)+3)
 	for k, v := range props {
-		if !strings.EqualFold(k, Traceparent) && !strings.EqualFold(k, Tracestate) {
+		if !strings.EqualFold(k, broker.PropertyTraceparent) && !strings.EqualFold(k, broker.PropertyTracestate) {
 			out[k] = v
 		}
-		if strings.EqualFold(k, Baggage) {
+		if strings.EqualFold(k, broker.PropertyBaggage) {
 			bag = ""
 		}
 	}
-	out[Traceparent] = traceparent(sc)
+	out[broker.PropertyTraceparent] = traceparent(sc)
 	if s := stateOf(sc); s != "" {
-		out[Tracestate] = s
+		out[broker.PropertyTracestate] = s
 	}
 	if bag != "" {
-		out[Baggage] = bag
+		out[broker.PropertyBaggage] = bag
 	}
 	return out
 }

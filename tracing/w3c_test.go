@@ -15,47 +15,47 @@ import (
 
 // malformedContexts are what other programs write, by the property that is wrong.
 var malformedContexts = []struct{ name, value string }{
-	{Traceparent, "x"},
-	{Traceparent, " "},
-	{Traceparent, "00"},
-	{Traceparent, "null"},
-	{Traceparent, "4bf92f3577b34da6a3ce929d0e0e4736"},
-	{Traceparent, "00-0AF7651916CD43DD8448EB211C80319C-B7AD6B7169203331-01"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-1"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-ff"},
-	{Traceparent, "ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
-	{Traceparent, "00-00000000000000000000000000000000-b7ad6b7169203331-01"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-0000000000000000-01"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319-b7ad6b7169203331-01"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b716920333-01"},
-	{Traceparent, "00_0af7651916cd43dd8448eb211c80319c_b7ad6b7169203331_01"},
-	{Traceparent, " 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\n"},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01,00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
-	{Traceparent, `{"traceId":"0af7651916cd43dd8448eb211c80319c"}`},
-	{Traceparent, "00-0af7651916cd43dd8448eb211c8031\xff\xfe-b7ad6b7169203331-01"},
-	{Traceparent, strings.Repeat("0", model.MaxTraceContext)},
-	{Traceparent, strings.Repeat("-", model.MaxTraceContext)},
-	{Traceparent, "\x00\x01\x02"},
+	{broker.PropertyTraceparent, "x"},
+	{broker.PropertyTraceparent, " "},
+	{broker.PropertyTraceparent, "00"},
+	{broker.PropertyTraceparent, "null"},
+	{broker.PropertyTraceparent, "4bf92f3577b34da6a3ce929d0e0e4736"},
+	{broker.PropertyTraceparent, "00-0AF7651916CD43DD8448EB211C80319C-B7AD6B7169203331-01"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-1"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-ff"},
+	{broker.PropertyTraceparent, "ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, "00-00000000000000000000000000000000-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-0000000000000000-01"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b716920333-01"},
+	{broker.PropertyTraceparent, "00_0af7651916cd43dd8448eb211c80319c_b7ad6b7169203331_01"},
+	{broker.PropertyTraceparent, " 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\n"},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01,00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, `{"traceId":"0af7651916cd43dd8448eb211c80319c"}`},
+	{broker.PropertyTraceparent, "00-0af7651916cd43dd8448eb211c8031\xff\xfe-b7ad6b7169203331-01"},
+	{broker.PropertyTraceparent, strings.Repeat("0", model.MaxTraceContext)},
+	{broker.PropertyTraceparent, strings.Repeat("-", model.MaxTraceContext)},
+	{broker.PropertyTraceparent, "\x00\x01\x02"},
 	{"Traceparent", "Root=1-5759e988-bd862e3fe1be46a994272793;Sampled=1"},
-	{Tracestate, "novalue"},
-	{Tracestate, "a=1,a=2"},
-	{Tracestate, "=x"},
-	{Tracestate, "A B=x"},
-	{Tracestate, "a=\x00"},
-	{Tracestate, "a=\xff"},
-	{Tracestate, strings.Repeat("k=v,", 100)},
-	{Baggage, "novalue"},
-	{Baggage, "=x"},
-	{Baggage, "a b=c"},
-	{Baggage, "a=\"quoted\""},
-	{Baggage, "a=\x00"},
-	{Baggage, "a=é"},
-	{Baggage, "tenant=%zz"},
-	{Baggage, ",,,;;;==="},
-	{Baggage, strings.Repeat("a", model.MaxBaggage)},
+	{broker.PropertyTracestate, "novalue"},
+	{broker.PropertyTracestate, "a=1,a=2"},
+	{broker.PropertyTracestate, "=x"},
+	{broker.PropertyTracestate, "A B=x"},
+	{broker.PropertyTracestate, "a=\x00"},
+	{broker.PropertyTracestate, "a=\xff"},
+	{broker.PropertyTracestate, strings.Repeat("k=v,", 100)},
+	{broker.PropertyBaggage, "novalue"},
+	{broker.PropertyBaggage, "=x"},
+	{broker.PropertyBaggage, "a b=c"},
+	{broker.PropertyBaggage, "a=\"quoted\""},
+	{broker.PropertyBaggage, "a=\x00"},
+	{broker.PropertyBaggage, "a=é"},
+	{broker.PropertyBaggage, "tenant=%zz"},
+	{broker.PropertyBaggage, ",,,;;;==="},
+	{broker.PropertyBaggage, strings.Repeat("a", model.MaxBaggage)},
 }
 
 // TestAMalformedContextStopsNothing: the attempt has its span, which shows what came, and what the handler sends has a proper context.
@@ -63,9 +63,9 @@ func TestAMalformedContextStopsNothing(t *testing.T) {
 	for _, c := range malformedContexts {
 		t.Run(fmt.Sprintf("%s %.40q", c.name, c.value), func(t *testing.T) {
 			b := setup(t, nil)
-			props := map[string]string{Traceparent: producer}
-			if strings.EqualFold(c.name, Traceparent) {
-				delete(props, Traceparent)
+			props := map[string]string{broker.PropertyTraceparent: producer}
+			if strings.EqualFold(c.name, broker.PropertyTraceparent) {
+				delete(props, broker.PropertyTraceparent)
 			}
 			props[c.name] = c.value
 			tp, effects := b.deliver([]broker.Message{message("m1", 0, props)}, host.Result{Settlement: model.Settlement{
@@ -75,7 +75,7 @@ func TestAMalformedContextStopsNothing(t *testing.T) {
 			if got := traceparent(s.SpanContext); got != tp || !parse(t, tp).IsValid() {
 				t.Errorf("the guest was told %q, the span is %q", tp, got)
 			}
-			if fromParent := s.Parent.IsValid(); fromParent == strings.EqualFold(c.name, Traceparent) {
+			if fromParent := s.Parent.IsValid(); fromParent == strings.EqualFold(c.name, broker.PropertyTraceparent) {
 				t.Errorf("child of the producer: %v", fromParent)
 			}
 			var shown []string
@@ -116,7 +116,7 @@ func TestBaggageGoesOn(t *testing.T) {
 			b := setup(t, nil)
 			var in []broker.Message
 			for i, bag := range c.incoming {
-				props := map[string]string{Traceparent: producer}
+				props := map[string]string{broker.PropertyTraceparent: producer}
 				if bag != "" {
 					props["Baggage"] = bag
 				}
@@ -124,16 +124,16 @@ func TestBaggageGoesOn(t *testing.T) {
 			}
 			var own map[string]string
 			if c.own != "" {
-				own = map[string]string{Baggage: c.own}
+				own = map[string]string{broker.PropertyBaggage: c.own}
 			}
 			_, effects := b.deliver(in, host.Result{Settlement: model.Settlement{Effects: []model.Effect{
 				{Kind: model.EffectSendTo, Queue: "next", Message: broker.Outgoing{Properties: own}},
 				{Kind: model.EffectSend, Conversation: "c"},
 			}}}, model.Committed)
-			if got := effects[0].Message.Properties[Baggage]; got != c.want {
+			if got := effects[0].Message.Properties[broker.PropertyBaggage]; got != c.want {
 				t.Errorf("to a queue: got %q, want %q", got, c.want)
 			}
-			if got := effects[1].Message.Properties[Baggage]; c.own == "" && got != c.want {
+			if got := effects[1].Message.Properties[broker.PropertyBaggage]; c.own == "" && got != c.want {
 				t.Errorf("on a conversation: got %q, want %q", got, c.want)
 			}
 		})
@@ -146,17 +146,17 @@ func TestATracestateThatNoQueueTakesIsCut(t *testing.T) {
 	for i := range 32 {
 		long = append(long, fmt.Sprintf("vendor%02d=%s", i, strings.Repeat("v", 30)))
 	}
-	m := broker.Outgoing{Properties: map[string]string{Traceparent: producer, "Tracestate": strings.Join(long, ",")}}
+	m := broker.Outgoing{Properties: map[string]string{broker.PropertyTraceparent: producer, "Tracestate": strings.Join(long, ",")}}
 	setup(t, nil).Produce("q", &m)
-	got := strings.Split(m.Properties[Tracestate], ",")
-	if len(m.Properties[Tracestate]) > model.MaxTraceContext || len(got) < 10 || !slices.Equal(got, long[:len(got)]) {
+	got := strings.Split(m.Properties[broker.PropertyTracestate], ",")
+	if len(m.Properties[broker.PropertyTracestate]) > model.MaxTraceContext || len(got) < 10 || !slices.Equal(got, long[:len(got)]) {
 		t.Errorf("tracestate: got %d entries, want the first dozen", len(got))
 	}
 }
 
 // TestAllAttemptsInOneTrace is telemetry.attempts: child.
 func TestAllAttemptsInOneTrace(t *testing.T) {
-	for name, props := range map[string]map[string]string{"with a producer": {Traceparent: producer}, "without": nil} {
+	for name, props := range map[string]map[string]string{"with a producer": {broker.PropertyTraceparent: producer}, "without": nil} {
 		t.Run(name, func(t *testing.T) {
 			var own []trace.SpanContext
 			for n := range 3 {

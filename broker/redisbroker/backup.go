@@ -33,7 +33,7 @@ type ImportOptions struct {
 // module. Import rejects the output of a failed export.
 func (b *Broker) Export(ctx context.Context, out io.Writer, progress func(stage string, keys, bytes int64)) (ExportSummary, error) {
 	summary, err := backup.Export(ctx, b.conn, out, progress, func() error {
-		references, err := b.deployments.References(ctx)
+		references, err := b.deployments.ModuleReferences(ctx)
 		if losses := model.DescribeLostModules(references); losses != "" {
 			return broker.ErrUnknownModule.With("%s, which the export would lack: %s", losses, model.LostModuleRemedy)
 		}

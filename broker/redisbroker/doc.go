@@ -1,4 +1,6 @@
-// Package redisbroker implements the interfaces of package broker on Redis Streams.
+// Package redisbroker is the store, on Redis Streams.
+//
+// A program needs only [DisableClientLog]; the other names are for Parley's own packages, and may change.
 //
 // There is one implementation: Lua scripts, one for each atomic transition (folder internal/scripts, each with a contract in its
 // header), and typed Go wrappers around them. The same scripts run on Redis 7, Valkey, a Cluster, and on the embedded in-process

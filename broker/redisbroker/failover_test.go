@@ -16,6 +16,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -101,7 +102,7 @@ func (x *traffic) run() {
 	x.wg.Go(func() {
 		for !over(ctx, x.stop) {
 			_, _ = x.b.Maintain(ctx) // a node is away for a while
-			server.PauseFor(ctx, 50*time.Millisecond)
+			sleep.For(ctx, 50*time.Millisecond)
 		}
 	})
 }
@@ -123,7 +124,7 @@ func (x *traffic) sendSession(ctx context.Context, s *stream) {
 		id := fmt.Sprintf("%s-%d.", s.name, s.n)
 		_, err := x.b.Send(ctx, "q", broker.Outgoing{MessageID: id, SessionID: s.name, Body: []byte(id)})
 		x.note("q s:"+s.name, id, err)
-		server.PauseFor(ctx, x.slowest) // half of what the readers can do
+		sleep.For(ctx, x.slowest) // half of what the readers can do
 	}
 }
 
@@ -133,7 +134,7 @@ func (x *traffic) sendPlain(ctx context.Context) {
 		own := fmt.Sprintf("p-%d", n)
 		_, err := x.b.Send(ctx, "q", broker.Outgoing{MessageID: own + ".", Body: []byte(own + ".")})
 		x.note("q s:"+own, own+".", err)
-		server.PauseFor(ctx, x.slowest)
+		sleep.For(ctx, x.slowest)
 	}
 }
 
@@ -152,7 +153,7 @@ func (x *traffic) sendDialog(ctx context.Context, s *stream) {
 		if s.handle == "" {
 			e, err := x.b.Begin(ctx, broker.Dialog{From: "//t/Home", To: "//t/Work"})
 			if err != nil {
-				server.PauseFor(ctx, 20*time.Millisecond)
+				sleep.For(ctx, 20*time.Millisecond)
 				continue
 			}
 			gen++
@@ -164,7 +165,7 @@ func (x *traffic) sendDialog(ctx context.Context, s *stream) {
 		if errors.Is(err, broker.ErrUnknownConversation) || errors.Is(err, broker.ErrConversationEnded) {
 			s.handle = ""
 		}
-		server.PauseFor(ctx, x.slowest)
+		sleep.For(ctx, x.slowest)
 	}
 }
 
@@ -183,7 +184,7 @@ func (x *traffic) serve(ctx context.Context, queue string) {
 	for !over(ctx, x.stop) {
 		r, err := x.b.OpenReader(ctx, queue, model.ReaderOptions{Slots: 1, Limit: 100, Lease: 2 * time.Second})
 		if err != nil || r == nil {
-			server.PauseFor(ctx, 20*time.Millisecond)
+			sleep.For(ctx, 20*time.Millisecond)
 			continue
 		}
 		x.turns(ctx, r)
@@ -202,7 +203,7 @@ func (x *traffic) turns(ctx context.Context, r model.Reader) {
 		}
 		req = oneSlot()
 		if len(rep.Units) == 0 {
-			server.PauseFor(ctx, 10*time.Millisecond)
+			sleep.For(ctx, 10*time.Millisecond)
 			continue
 		}
 		u := rep.Units[0]
@@ -213,7 +214,7 @@ func (x *traffic) turns(ctx context.Context, r model.Reader) {
 		x.mu.Lock()
 		x.runs++
 		x.mu.Unlock()
-		server.PauseFor(ctx, rand.N(x.slowest))
+		sleep.For(ctx, rand.N(x.slowest))
 		req.Settle = []model.Settlement{{Unit: u, Verdict: model.VerdictCommit, Effects: []model.Effect{did(u)}}}
 	}
 }

@@ -96,7 +96,7 @@ func TestAFullRedisCanBeDrained(t *testing.T) {
 		do   func() error
 	}{
 		{"peek", func() error { return wantLen(h.b.Peek(ctx, "plain", 0, 10))(4) }},
-		{"queue list", func() error { return wantLen(h.b.Queues(ctx))(5) }},
+		{"queue list", func() error { return wantLen(h.b.QueueNames(ctx))(5) }},
 		{"queue show", func() error { _, err := h.b.Queue(ctx, "plain"); return err }},
 		{"dead letters", func() error { return wantLen(h.b.List(ctx, "plain", 0, 10))(2) }},
 		{"audit", func() error { _, err := h.b.Audit(ctx); return err }},

@@ -72,7 +72,7 @@ func TestThePartialReadsOfHostsFindTheirMonitors(t *testing.T) {
 		published{t, b}.publish("one", time.Hour, append(own, model.MonitorReport{Queue: "d", Plugin: "p 2"})...)
 		published{t, b}.publish("two", time.Hour, model.MonitorReport{Queue: "e", Plugin: "pp"})
 		ofPlugin, pluginErr := b.Fleet().HostsOfPlugin(t.Context(), "p")
-		ofQueues, queuesErr := b.hosts.OfQueues(t.Context(), []string{"p", "c", "a b", "none"})
+		ofQueues, queuesErr := b.hostRegistry.OfQueues(t.Context(), []string{"p", "c", "a b", "none"})
 		want := []model.HostReport{{Name: "one", Monitors: own}}
 		if diff := cmp.Diff(want, ofPlugin) + cmp.Diff(want, ofQueues); diff != "" || pluginErr != nil || queuesErr != nil {
 			t.Errorf("%v, %v (-want +got):\n%s", pluginErr, queuesErr, diff)

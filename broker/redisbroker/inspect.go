@@ -40,7 +40,7 @@ func Wishes() []string { return server.Wishes() }
 
 // NamespaceInfo is the result of InspectNamespace.
 type NamespaceInfo struct {
-	Holds    []recovery.Hold // see InspectFence
+	Holds    []recovery.Hold // the databases that queues would wait for after a restart
 	Hosts    []model.HostReport
 	Settings map[string]string // see Broker.HostSettings
 
@@ -73,11 +73,4 @@ func InspectNamespace(ctx context.Context, opt Options) (info NamespaceInfo, err
 	}
 	info.Settings, err = b.HostSettings(ctx)
 	return info, err
-}
-
-// InspectFence returns the databases that queues would wait for after a restart.
-// The type of a hold is internal.
-func InspectFence(ctx context.Context, opt Options) ([]recovery.Hold, error) {
-	info, err := InspectNamespace(ctx, opt)
-	return info.Holds, err
 }

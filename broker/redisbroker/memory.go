@@ -8,7 +8,7 @@ import (
 	"parley/internal/model"
 )
 
-// SnapshotsOnly returns the masters that have snapshots, and neither an append-only file nor a replica. It is part of Parley's implementation.
+// SnapshotsOnly returns the masters that have snapshots, and neither an append-only file nor a replica.
 func (b *Broker) SnapshotsOnly(ctx context.Context) []string { return b.conn.SnapshotsOnly(ctx) }
 
 // ServerMemory returns the memory of the server, or of each master of a Cluster. One that does not report it is omitted.
@@ -24,7 +24,7 @@ func (b *Broker) ServerOf(ctx context.Context, queue string) string {
 // QueueMemory estimates the memory of every queue. It scans the names of all keys, and reads only samples. Unreadable ones are omitted and reported
 // in the error.
 func (b *Broker) QueueMemory(ctx context.Context) ([]model.QueueMemory, error) {
-	queues, err := b.queues.Usage(ctx, inspect.ThoroughSample)
+	queues, err := b.queueViews.Usage(ctx, inspect.ThoroughSample)
 	var all []model.QueueMemory
 	for i := range queues {
 		all = append(all, queues[i].QueueMemory)

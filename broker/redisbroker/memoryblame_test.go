@@ -72,7 +72,7 @@ func TestLargeMessagesAmongManySmallOnesAreAttributed(t *testing.T) {
 }
 
 func (x *rig) usageOf(queue string) inspect.Usage {
-	all, err := x.b.queues.Usage(x.t.Context(), inspect.QuickSample)
+	all, err := x.b.queueViews.Usage(x.t.Context(), inspect.QuickSample)
 	x.ok(err)
 	return all[slices.IndexFunc(all, func(u inspect.Usage) bool { return u.Queue == queue })]
 }

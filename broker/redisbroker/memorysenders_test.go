@@ -54,7 +54,7 @@ func TestMemoryIsAttributedToThePluginsThatCausedIt(t *testing.T) {
 		_, err = x.b.Settle(t.Context(), "flows", d.Token, model.Settlement{Unit: d.Unit, Verdict: model.VerdictCommit, Effects: []model.Effect{waits}})
 		x.ok(err)
 	}
-	all, err := x.b.queues.Usage(t.Context(), inspect.QuickSample)
+	all, err := x.b.queueViews.Usage(t.Context(), inspect.QuickSample)
 	x.ok(err)
 	for queue, want := range map[string]int64{"results": 48 * 200_000, "unique": 1200, "carts": 100_000, "flows": 100_000} {
 		got := all[slices.IndexFunc(all, func(u inspect.Usage) bool { return u.Queue == queue })].BySender

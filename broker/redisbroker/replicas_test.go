@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
 )
@@ -68,7 +68,7 @@ func keepSending(t *testing.T, b *Broker, prefix string) (stop func() ([]string,
 					failures = append(failures, err)
 				}
 				mu.Unlock()
-				server.PauseFor(ctx, 10*time.Millisecond)
+				sleep.For(ctx, 10*time.Millisecond)
 			}
 		})
 	}
@@ -140,7 +140,7 @@ func TestAPlannedClusterFailoverLosesNoSend(t *testing.T) {
 				isMaster := strings.Contains(admin.Info(t.Context(), "replication").Val(), "role:master")
 				if !isMaster {
 					admin.ClusterFailover(t.Context())
-					server.PauseFor(t.Context(), time.Second) // a new request would begin the failover again
+					sleep.For(t.Context(), time.Second) // a new request would begin the failover again
 				}
 				return isMaster
 			})
@@ -191,7 +191,7 @@ func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
 			},
 		},
 		"a revocation": {
-			func(t *testing.T, b *Broker) error { return b.access.Revoke(t.Context(), "leaked") },
+			func(t *testing.T, b *Broker) error { return b.tokens.RevokeAccessToken(t.Context(), "leaked") },
 			func(t *testing.T, b *Broker, successor *redistest.Server) {
 				if successor.Client(t).HExists(t.Context(), b.conn.Keys().Key("tokens"), "leaked").Val() {
 					t.Error("the revoked token is back")
@@ -206,7 +206,7 @@ func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
 			front := redistest.NewFront(t, master.Addr())
 			b := realTime(t, front.URL()).b
 			defineQueues(t, b, 0, "work")
-			_, err := b.access.Create(t.Context(), model.AccessToken{Name: "leaked"}, 0)
+			_, err := b.tokens.CreateAccessToken(t.Context(), model.AccessToken{Name: "leaked"}, 0)
 			must(t, err)
 			awaitReplicaCounted(t, b)
 			must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())

@@ -9,13 +9,12 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/model"
-	"parley/internal/model/workernote"
 )
 
 // receiveAs is a receive by a worker process.
 func (x *rig) receiveAs(process, queue string, want int) []model.Delivery {
 	x.t.Helper()
-	got, err := x.b.Receive(workernote.ForProcess(x.t.Context(), process), queue, model.ReceiveOptions{Max: 200, Lock: time.Minute})
+	got, err := x.b.Receive(x.t.Context(), queue, model.ReceiveOptions{Process: process, Max: 200, Lock: time.Minute})
 	x.ok(err)
 	if len(got) != want {
 		x.t.Fatalf("%q got %d messages of %s, want %d", process, len(got), queue, want)
@@ -124,7 +123,7 @@ func TestASuspectThatAReaderHadNotAdmittedIsNotCounted(t *testing.T) {
 		x.after(time.Second)
 	}
 	x.settle("q", admitted, model.Settlement{Verdict: model.VerdictRelease})
-	r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", model.ReaderOptions{Slots: 3})
+	r, err := x.b.OpenReader(t.Context(), "q", model.ReaderOptions{Process: "host", Slots: 3})
 	x.ok(err)
 	reply, err := r.Turn(t.Context(), model.TurnRequest{Free: []int{0, 1, 2}, Empty: 3})
 	x.ok(err)
@@ -165,7 +164,7 @@ func TestAHundredHealthySuspectsTakeSevenRounds(t *testing.T) {
 	})
 	t.Run("a reader", func(t *testing.T) {
 		x := twiceCrashed(t, 100, func(*broker.QueueSettings) {})
-		r, err := x.b.OpenReader(workernote.ForProcess(t.Context(), "host"), "q", model.ReaderOptions{Slots: 100, Lease: time.Hour})
+		r, err := x.b.OpenReader(t.Context(), "q", model.ReaderOptions{Process: "host", Slots: 100, Lease: time.Hour})
 		x.ok(err)
 		request := model.TurnRequest{Empty: 100}
 		for slot := range 100 {
@@ -265,7 +264,7 @@ func TestNoMessageOvertakesTheWaitingSuspectOfItsSession(t *testing.T) {
 	x.send("q", 1, broker.Outgoing{SessionID: "s"})
 	x.crashWith(2, "q")
 	x.send("q", 1, broker.Outgoing{SessionID: "s"})
-	got, err := x.b.Receive(workernote.ForProcess(t.Context(), "a"), "q", model.ReceiveOptions{Max: 5, Top: 5})
+	got, err := x.b.Receive(t.Context(), "q", model.ReceiveOptions{Process: "a", Max: 5, Top: 5})
 	x.ok(err)
 	if len(got) != 1 || got[0].Unit.Group != "" {
 		t.Errorf("got %d messages, want only the plain one", len(got))

@@ -47,7 +47,7 @@ func waiting(t testing.TB, b *Broker, kind string, n int) {
 			e = model.Effect{Kind: model.EffectSend, Conversation: handle, Message: e.Message}
 		}
 		if effects = append(effects, e); len(effects) == cap(effects) || i == n-1 {
-			if _, err := b.dialogs.Work(t.Context(), "home", effects...); err != nil {
+			if _, err := b.dialogStore.Work(t.Context(), "home", effects...); err != nil {
 				t.Fatal(err)
 			}
 			effects = effects[:0]

@@ -99,7 +99,7 @@ func sendLater(t *testing.T, b *Broker, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
 		e := model.Effect{Kind: model.EffectSendTo, Queue: "work", Message: broker.Outgoing{MessageID: id, Body: []byte(id)}}
-		if _, err := b.dialogs.Work(t.Context(), "home", e); err != nil {
+		if _, err := b.dialogStore.Work(t.Context(), "home", e); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -32,7 +32,7 @@ func TestARunOfATransmissionArrivesOnceWhereverItIsCut(t *testing.T) {
 				id := fmt.Sprintf("m%d.%d", cut, i)
 				want = append(want, id)
 				say(t, b, e.Handle, id)
-				if _, err := b.dialogs.Work(ctx, "a", model.Effect{Kind: model.EffectSendTo, Queue: "q", Message: withID(id)}); err != nil {
+				if _, err := b.dialogStore.Work(ctx, "a", model.Effect{Kind: model.EffectSendTo, Queue: "q", Message: withID(id)}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/host"
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
@@ -16,13 +15,13 @@ import (
 // overflowing answers every statement with its rows.
 type overflowing [][][]byte
 
-func (rows overflowing) Query(ctx context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+func (rows overflowing) Query(ctx context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	for _, row := range rows {
 		if err := s.Overflow(ctx, row); err != nil {
 			return nil, err
 		}
 	}
-	return &host.SQLResult{}, nil
+	return &model.SQLResult{}, nil
 }
 
 func TestALargeResultIsKeptWholeAndCounted(t *testing.T) {
@@ -36,13 +35,13 @@ func TestALargeResultIsKeptWholeAndCounted(t *testing.T) {
 		p.call("sql_run", 0, 7, 0, 0)
 	}
 	outcome := &p.in.sqlOutcome
-	if !bytes.Equal(slices.Concat(outcome.head, slices.Concat(outcome.rest...)), encodeResult(&host.SQLResult{Rows: rows})) {
+	if !bytes.Equal(slices.Concat(outcome.head, slices.Concat(outcome.rest...)), encodeResult(&model.SQLResult{Rows: rows})) {
 		t.Error("the result has changed")
 	}
 	if held := b.linear.Load() - before; held != 6<<20 {
 		t.Errorf("the budget has %d bytes for it", held)
 	}
-	_, err := rows.Query(t.Context(), &host.SQLStatement{Overflow: p.in.backgroundAccount().keepRow})
+	_, err := rows.Query(t.Context(), &model.SQLStatement{Overflow: p.in.backgroundAccount().keepRow})
 	if err == nil || !strings.Contains(err.Error(), "limits: {memory: 32MiB}") {
 		t.Errorf("twice as many rows: %v", err)
 	}

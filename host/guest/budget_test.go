@@ -33,14 +33,14 @@ func hold(t *testing.T, p *Plugin, verb string, n int) *held {
 	h := &held{proceed: make(chan struct{})}
 	for range n {
 		inv := calling(verb, "https://api.test")
-		inv.HTTP = func(*host.HTTPRequest, host.HTTPTransport) (host.HTTPTransport, error) {
-			return func(ctx context.Context) (*host.HTTPResponse, error) {
+		inv.HTTP = func(*model.HTTPRequest, model.HTTPTransport) (model.HTTPTransport, error) {
+			return func(ctx context.Context) (*model.HTTPResponse, error) {
 				h.inside.Add(1)
 				select {
 				case <-h.proceed:
 				case <-ctx.Done():
 				}
-				return &host.HTTPResponse{Status: 200}, nil
+				return &model.HTTPResponse{Status: 200}, nil
 			}, nil
 		}
 		h.all.Go(func() {

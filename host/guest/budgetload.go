@@ -9,10 +9,8 @@ const (
 	loadFactor = 16
 )
 
-// HasRoomToLoad reports whether modules of that total size can be loaded, and leave room for instances. b may be nil.
-func (b *Budget) HasRoomToLoad(moduleBytes int) bool { return b.RoomToLoad(moduleBytes) >= moduleBytes }
-
-// RoomToLoad returns the greatest size for which HasRoomToLoad holds, which may be negative. If that is less than wanted, it first collects garbage.
+// RoomToLoad returns the total size of modules that can be loaded and leave room for instances, which may be negative. b may be nil.
+// If that is less than wanted, it first collects garbage.
 func (b *Budget) RoomToLoad(wanted int) int {
 	if b == nil {
 		return math.MaxInt

@@ -102,11 +102,11 @@ func httpGrants(capabilities []Capability) (grants []outbound.Grant) {
 	return grants
 }
 
-// CallsOut reports whether the plugin has a grant for HTTP. See host.Caller.
+// CallsOut reports whether the plugin has a grant for HTTP.
 func (p *Plugin) CallsOut() bool { return len(p.httpRules.Grants) > 0 }
 
-// IsIsolated reports whether the plugin has no grant to call out, use a database or peek at queues. See host.Isolated.
-func (p *Plugin) IsIsolated() bool {
+// isIsolated reports whether the plugin has no grant to call out, use a database or peek at queues.
+func (p *Plugin) isIsolated() bool {
 	return !p.CallsOut() && !slices.ContainsFunc(p.opts.Capabilities, func(c Capability) bool {
 		return c == QueuePeek || strings.HasPrefix(string(c), string(ToDatabase))
 	})

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -62,7 +62,7 @@ func (t *tail) text() string {
 func (t *tail) said() string { return strings.ToValidUTF8(t.text(), "\uFFFD") }
 
 // lines appends what was kept to out, line by line, after a marker line that says how much was dropped.
-func (t *tail) lines(out []host.LogLine, now time.Time, level int, stream string) []host.LogLine {
+func (t *tail) lines(out []model.LogLine, now time.Time, level int, stream string) []model.LogLine {
 	if t.total == 0 {
 		return out
 	}
@@ -84,20 +84,20 @@ func (t *tail) lines(out []host.LogLine, now time.Time, level int, stream string
 			continue
 		}
 		line = strings.ToValidUTF8(strings.TrimSuffix(line, "\r"), "\uFFFD")
-		out = append(out, host.LogLine{Time: now, Level: level, Stream: stream, Text: line, Span: origins[i].span})
+		out = append(out, model.LogLine{Time: now, Level: level, Stream: stream, Text: line, Span: origins[i].span})
 	}
 	return out
 }
 
 // truncated is the line that stands for n bytes that were not kept.
-func truncated(n int64, now time.Time, level int, stream string) host.LogLine {
-	return host.LogLine{Time: now, Level: level, Stream: stream, Text: fmt.Sprintf("truncated %d bytes", n)}
+func truncated(n int64, now time.Time, level int, stream string) model.LogLine {
+	return model.LogLine{Time: now, Level: level, Stream: stream, Text: fmt.Sprintf("truncated %d bytes", n)}
 }
 
 // lines keeps the last lines logged, at most limit bytes and maxLines of them.
 type lines struct {
 	limit int
-	all   []host.LogLine
+	all   []model.LogLine
 	first int   // all[:first] are dropped
 	bytes int   // of all[first:]
 	cut   int64 // bytes of dropped lines
@@ -107,7 +107,7 @@ func (l *lines) reset() { *l = lines{limit: l.limit} }
 
 func (l *lines) empty() bool { return len(l.all) == 0 && l.cut == 0 }
 
-func (l *lines) add(line host.LogLine) {
+func (l *lines) add(line model.LogLine) {
 	if len(line.Text) > l.limit {
 		l.cut += int64(len(line.Text) - l.limit)
 		line.Text = strings.ToValidUTF8(line.Text[len(line.Text)-l.limit:], "")
@@ -117,7 +117,7 @@ func (l *lines) add(line host.LogLine) {
 	for l.bytes > l.limit || len(l.all)-l.first > maxLines {
 		l.bytes -= len(l.all[l.first].Text)
 		l.cut += int64(len(l.all[l.first].Text))
-		l.all[l.first] = host.LogLine{}
+		l.all[l.first] = model.LogLine{}
 		l.first++
 	}
 	if l.first > maxLines {
@@ -127,10 +127,10 @@ func (l *lines) add(line host.LogLine) {
 }
 
 // take returns the lines kept, after a mark when some are missing.
-func (l *lines) take(now time.Time) []host.LogLine {
+func (l *lines) take(now time.Time) []model.LogLine {
 	kept := l.all[l.first:]
 	if l.cut == 0 {
 		return kept
 	}
-	return append([]host.LogLine{truncated(l.cut, now, levelStdout, "log")}, kept...)
+	return append([]model.LogLine{truncated(l.cut, now, levelStdout, "log")}, kept...)
 }

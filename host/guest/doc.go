@@ -1,6 +1,8 @@
 // Package guest runs plugins. It owns the host side of ABI v1 (docs/reference/abi.md), the instances of a module, and every limit of what a handler may use; it
 // alone imports wazero.
 //
+// A program that embeds a host needs only [CompileInChildProcesses]; the other names are for Parley's own packages, and may change.
+//
 // It calls the broker only through the interfaces that its caller gives it. The command loads plugins with Load and gives them to a host.Host, which runs them
 // as a host.Runner.
 //

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
@@ -26,7 +25,7 @@ func TestEndlessGuestsAreStopped(t *testing.T) {
 	for _, e := range endless {
 		t.Run(e.name, func(t *testing.T) {
 			r := attemptOf(t, plugins[e.language], e.body)
-			for errors.Is(r.Fault, host.ErrNotStarted) { // a busy machine can take longer than the limit to start an instance; a host tries again, too
+			for errors.Is(r.Fault, model.ErrNotStarted) { // a busy machine can take longer than the limit to start an instance; a host tries again, too
 				r = attemptOf(t, plugins[e.language], e.body)
 			}
 			reason := r.Settlement.FailReason

@@ -59,7 +59,7 @@ func TestWhatFailsBeforeTheHandlerCountsNothing(t *testing.T) {
 			for ns, text := range c.reasons {
 				inv := at(int64(ns), plain("m"))
 				r := p.Run(t.Context(), inv)
-				wantFault(t, text, r, host.ErrNotStarted, text)
+				wantFault(t, text, r, model.ErrNotStarted, text)
 				if r.Settlement.Unit != inv.Unit {
 					t.Error("the settlement is of another unit")
 				}
@@ -157,7 +157,7 @@ func TestNoGuestMakesSomethingOfSilence(t *testing.T) {
 	for _, err := range unanswered {
 		p := load(t, goGuest(t, "testdata/verbs"), Options{Capabilities: Capabilities(), Peeker: lookout{err: err}})
 		for _, body := range []string{"peek", "peek quietly"} {
-			wantFault(t, body, attemptOf(t, p, body), host.ErrNoAnswer, err.Error())
+			wantFault(t, body, attemptOf(t, p, body), model.ErrNoAnswer, err.Error())
 		}
 		c := loadCommand(t, Options{})
 		inv := invocation(dialogMessage("first"), dialogMessage("second"))
@@ -168,7 +168,7 @@ func TestNoGuestMakesSomethingOfSilence(t *testing.T) {
 			}
 			return nil
 		}}
-		wantFault(t, "a command", c.Run(t.Context(), inv), host.ErrNoAnswer, err.Error())
+		wantFault(t, "a command", c.Run(t.Context(), inv), model.ErrNoAnswer, err.Error())
 	}
 }
 
@@ -177,7 +177,7 @@ func TestNoGuestMakesSomethingOfSilence(t *testing.T) {
 func TestTimeThatTheBrokerTookIsNotTheHandlers(t *testing.T) {
 	limits := Limits{Time: 400 * time.Millisecond, HostCalls: 1 << 30}
 	late := load(t, goGuest(t, "testdata/verbs"), Options{Capabilities: Capabilities(), Peeker: slowly(350 * time.Millisecond), Limits: limits})
-	wantFault(t, "late", waitingAttempt(t, late, "peek for ever"), host.ErrNoAnswer, "within its time limit of 400ms")
+	wantFault(t, "late", waitingAttempt(t, late, "peek for ever"), model.ErrNoAnswer, "within its time limit of 400ms")
 	prompt := load(t, goGuest(t, "testdata/verbs"), Options{Capabilities: Capabilities(), Peeker: slowly(time.Millisecond), Limits: limits})
 	wantRollback(t, waitingAttempt(t, prompt, "peek for ever"), model.ReasonDeadlineExceeded, "400ms")
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
@@ -85,7 +84,7 @@ func (in *instance) rejectRequest(err error) int64 {
 }
 
 // newRequest copies a request without its body out of the guest's memory, unless it is already over the limits.
-func (in *instance) newRequest(method, url, headers []byte, bodySize int) (*host.HTTPRequest, error) {
+func (in *instance) newRequest(method, url, headers []byte, bodySize int) (*model.HTTPRequest, error) {
 	in.charge(callPrice + bodySize)
 	if err := in.session().CheckSize(len(method) + len(url) + len(headers) + bodySize); err != nil {
 		return nil, err

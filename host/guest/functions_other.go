@@ -9,7 +9,6 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"parley/broker"
-	"parley/host"
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
@@ -136,7 +135,7 @@ func logLine(in *instance, mem api.Memory, stack []uint64) int64 {
 	if a.err != 0 || in.replaying() {
 		return int64(a.err)
 	}
-	in.logs.add(host.LogLine{Time: in.now(), Level: level, Stream: "log", Text: text, Span: in.activeSpan()})
+	in.logs.add(model.LogLine{Time: in.now(), Level: level, Stream: "log", Text: text, Span: in.activeSpan()})
 	if in.logsNow() {
 		in.forward(level, "log", text, len(text))
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/text/limittext"
 	"parley/sdk/abi"
@@ -64,7 +64,7 @@ func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
 		in.denied = ToDatabase + "NAME"
 		return int64(abi.ErrDenied)
 	}
-	if size := len(text) + len(params); size > smallBuffer && size <= host.MaxSQLRow {
+	if size := len(text) + len(params); size > smallBuffer && size <= model.MaxSQLRow {
 		in.hold(statementCopies * size)
 		defer in.releaseAfterStatement(statementCopies * size)
 	}
@@ -86,9 +86,9 @@ func (in *instance) finishStatement(waitMS int64) int64 {
 	in.endStatement()
 	if waitMS == 0 && err != nil {
 		const queryCanceled = "57014"
-		err = &host.SQLError{State: queryCanceled, Text: "the handler cancelled the statement"}
+		err = &model.SQLError{State: queryCanceled, Text: "the handler cancelled the statement"}
 	}
-	if failure, ok := errors.AsType[*host.SQLError](err); ok {
+	if failure, ok := errors.AsType[*model.SQLError](err); ok {
 		in.said = in.redact(failure.Error())
 		in.dropSQLOutcome()
 		in.sqlOutcome.head = abi.AppendValue(abi.AppendValue(nil, []byte(failure.State)), []byte(failure.Text))
@@ -107,18 +107,18 @@ func (in *instance) finishStatement(waitMS int64) int64 {
 }
 
 // newStatement copies a statement out of the guest's memory. One that could end the transaction stops the guest.
-func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.Errno) {
-	if size := len(text) + len(params); size > host.MaxSQLRow {
-		in.said = fmt.Sprintf("the statement with its parameters has %d bytes, and may have at most %d MiB; split it", size, host.MaxSQLRow>>20)
+func (in *instance) newStatement(text, params []byte) (*model.SQLStatement, abi.Errno) {
+	if size := len(text) + len(params); size > model.MaxSQLRow {
+		in.said = fmt.Sprintf("the statement with its parameters has %d bytes, and may have at most %d MiB; split it", size, model.MaxSQLRow>>20)
 		return nil, abi.ErrTooLarge
 	}
-	s := &host.SQLStatement{Text: string(text), Redact: in.redact, Span: in.activeSpan(), Overflow: in.backgroundAccount().keepRow}
-	if err := host.CheckSQL(s.Text); err != nil {
+	s := &model.SQLStatement{Text: string(text), Redact: in.redact, Span: in.activeSpan(), Overflow: in.backgroundAccount().keepRow}
+	if err := model.CheckSQL(s.Text); err != nil {
 		panic(&outbound.StoppedError{Err: err})
 	}
 	wellFormed := abi.ParseParams(slices.Clone(params), func(value []byte, isBytes bool) {
 		if len(s.Params) <= maxSQLParams {
-			s.Params = append(s.Params, host.SQLValue{Data: value, Raw: isBytes})
+			s.Params = append(s.Params, model.SQLValue{Data: value, Raw: isBytes})
 		}
 	}, func(oid uint32, text []byte) {
 		last := &s.Params[len(s.Params)-1]
@@ -139,7 +139,7 @@ func (in *instance) newStatement(text, params []byte) (*host.SQLStatement, abi.E
 }
 
 // encodeResult returns a value list: the name and type of each column, a NULL, and then the rows.
-func encodeResult(r *host.SQLResult) (list []byte) {
+func encodeResult(r *model.SQLResult) (list []byte) {
 	for _, column := range r.Columns {
 		list = abi.AppendValue(list, append([]byte{}, column.Name...))
 		list = abi.AppendValue(list, strconv.AppendUint(nil, uint64(column.Type), 10))
@@ -208,7 +208,7 @@ func (a backgroundAccount) keepRow(ctx context.Context, row [][]byte) error {
 	switch size, memory := int64(a.in.sqlOutcome.restSize), a.in.plugin.opts.Limits.Memory; {
 	case size > maxSQLOutcome:
 		return fmt.Errorf("it exceeds %s: read it in pages with LIMIT", mebibytes(maxSQLOutcome))
-	case size > max(memory/2, host.MaxSQLResult):
+	case size > max(memory/2, model.SQLPageBytes):
 		return fmt.Errorf("it exceeds half of the plugin's %s of memory: read it in pages with LIMIT, or %s", mebibytes(memory), limittext.RaiseSize("memory", memory))
 	}
 	return nil

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"testing"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 type emptyDatabase struct{}
 
-func (emptyDatabase) Query(context.Context, *host.SQLStatement) (*host.SQLResult, error) {
-	return &host.SQLResult{}, nil
+func (emptyDatabase) Query(context.Context, *model.SQLStatement) (*model.SQLResult, error) {
+	return &model.SQLResult{}, nil
 }
 
 func TestStatementsCountAsHostCalls(t *testing.T) {

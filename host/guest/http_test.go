@@ -182,13 +182,15 @@ func TestAnInterceptorAnswersOrStopsACall(t *testing.T) {
 	r := newRemote(t)
 	p := load(t, goGuest(t, "testdata/caller"), r.options(t, nil))
 	inv := calling("ignore", r.URL+"/200")
-	inv.HTTP = func(*host.HTTPRequest, host.HTTPTransport) (host.HTTPTransport, error) { return nil, io.ErrNoProgress }
+	inv.HTTP = func(*model.HTTPRequest, model.HTTPTransport) (model.HTTPTransport, error) {
+		return nil, io.ErrNoProgress
+	}
 	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictRollback || s.FailText != io.ErrNoProgress.Error() {
 		t.Errorf("stopped: %+v", s)
 	}
 	inv = calling("get", r.URL+"/200")
-	inv.HTTP = func(*host.HTTPRequest, host.HTTPTransport) (host.HTTPTransport, error) {
-		return func(context.Context) (*host.HTTPResponse, error) { return &host.HTTPResponse{Status: 429}, nil }, nil
+	inv.HTTP = func(*model.HTTPRequest, model.HTTPTransport) (model.HTTPTransport, error) {
+		return func(context.Context) (*model.HTTPResponse, error) { return &model.HTTPResponse{Status: 429}, nil }, nil
 	}
 	if s := p.Run(t.Context(), inv).Settlement; s.Verdict != model.VerdictPostpone || r.calls.Load() != 0 {
 		t.Errorf("answered: %+v after %d real calls", s, r.calls.Load())

@@ -331,11 +331,11 @@ func (in *instance) giveUp(inv *host.Invocation, err error) host.Result {
 	res.Settlement = model.Settlement{Unit: inv.Unit, Verdict: model.VerdictRelease}
 	switch {
 	case failed.Verdict == model.VerdictCommit:
-		res.Fault = fmt.Errorf("%w: it exits with code 0 before its handler is called", host.ErrNotStarted)
+		res.Fault = fmt.Errorf("%w: it exits with code 0 before its handler is called", model.ErrNotStarted)
 	case failed.FailReason == model.ReasonDeadlineExceeded:
-		res.Fault = fmt.Errorf("%w: %s: stopped after %v", host.ErrNotStarted, failed.FailReason, elapsed.Round(time.Second/10))
+		res.Fault = fmt.Errorf("%w: %s: stopped after %v", model.ErrNotStarted, failed.FailReason, elapsed.Round(time.Second/10))
 	case failed.Verdict == model.VerdictRollback:
-		res.Fault = fmt.Errorf("%w: %s: %s", host.ErrNotStarted, failed.FailReason, failed.FailText)
+		res.Fault = fmt.Errorf("%w: %s: %s", model.ErrNotStarted, failed.FailReason, failed.FailText)
 	}
 	in.collect(&res)
 	return res

@@ -141,7 +141,7 @@ func (p *Plugin) start(ctx context.Context) error {
 		res := in.giveUp(&host.Invocation{Unit: &model.Unit{}}, err)
 		text := "the host interrupted it"
 		if res.Fault != nil {
-			text = strings.TrimPrefix(res.Fault.Error(), host.ErrNotStarted.Error()+": ")
+			text = strings.TrimPrefix(res.Fault.Error(), model.ErrNotStarted.Error()+": ")
 		}
 		if in.denied != "" && !strings.Contains(text, string(in.denied)) {
 			text = "the plugin lacks the capability " + in.describeDenial() + ": " + text

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/host"
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
@@ -170,7 +169,7 @@ func TestLookWaitsNoLongerThanTheGuestMay(t *testing.T) {
 		Capabilities: Capabilities(), Peeker: lookout{wait: true}, Limits: Limits{Time: 300 * time.Millisecond},
 	})
 	r := waitingAttempt(t, p, "peek")
-	wantFault(t, "a look that waits", r, host.ErrNoAnswer, "300ms")
+	wantFault(t, "a look that waits", r, model.ErrNoAnswer, "300ms")
 	if r.Elapsed > 2*time.Second {
 		t.Errorf("it took %v", r.Elapsed)
 	}

@@ -167,9 +167,9 @@ func (in *instance) settleError(res *host.Result, err error) {
 // noAnswer returns the fault for an attempt that ended because the broker did not answer.
 func (in *instance) noAnswer() error {
 	if in.unanswered != "" {
-		return fmt.Errorf("%w: %s", host.ErrNoAnswer, in.unanswered)
+		return fmt.Errorf("%w: %s", model.ErrNoAnswer, in.unanswered)
 	}
-	return fmt.Errorf("%w within its time limit of %v", host.ErrNoAnswer, in.plugin.opts.Limits.Time)
+	return fmt.Errorf("%w within its time limit of %v", model.ErrNoAnswer, in.plugin.opts.Limits.Time)
 }
 
 // exitText describes the guest's exit code and its last output.

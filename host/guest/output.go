@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/logline"
 )
 
@@ -62,7 +62,7 @@ func (o *output) forward(level int, stream, text string, size int) (told bool) {
 	fields := slog.Attr{Key: "fields", Value: slog.GroupValue(record.Fields...)} // a guest must not set the host's keys
 	o.log.LogAttrs(context.Background(), record.Level, record.Message, slog.String("stream", stream), fields)
 	if inv := o.in.inv; inv.Recorder != nil {
-		inv.Recorder.Logged(inv, host.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text, Span: span})
+		inv.Recorder.Logged(inv, model.LogLine{Time: o.in.now(), Level: level, Stream: stream, Text: text, Span: span})
 	}
 	return true
 }

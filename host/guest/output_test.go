@@ -10,14 +10,13 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/testkit/cputime"
 	"parley/internal/testkit/tier"
 )
 
 // of returns the lines of one stream.
-func of(lines []host.LogLine, stream string) (texts []string) {
+func of(lines []model.LogLine, stream string) (texts []string) {
 	for _, l := range lines {
 		if l.Stream == stream {
 			texts = append(texts, l.Text)

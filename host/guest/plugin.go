@@ -53,11 +53,8 @@ type Plugin struct {
 var (
 	_ host.Runner     = (*Plugin)(nil)
 	_ host.IdleCloser = (*Plugin)(nil)
-	_ host.Pooled     = (*Plugin)(nil)
-	_ host.Compiled   = (*Plugin)(nil)
 	_ host.WarmPool   = (*Plugin)(nil)
 	_ host.Bounded    = (*Plugin)(nil)
-	_ host.Caller     = (*Plugin)(nil)
 )
 
 // Digest is the sha256 of the module as it was given to Load, in hexadecimal.
@@ -215,11 +212,8 @@ func (p *Plugin) CloseUnused(idle time.Duration) {
 	p.memory.free(p.pool.size() + int(p.running.Load()))
 }
 
-// Instances returns how many instances wait in the pool and how many attempts run. See host.Pooled.
-func (p *Plugin) Instances() (idle, busy int) { return p.pool.size(), int(p.running.Load()) }
-
-// Compilation describes how the module was compiled, nil before that. See host.Compiled.
-func (p *Plugin) Compilation() *host.Compilation { return p.program.took.Load() }
+// Compilation describes how the module was compiled, nil before that.
+func (p *Plugin) Compilation() *model.Compilation { return p.program.took.Load() }
 
 // Idle is the number of instances that wait in the pool.
 func (p *Plugin) Idle() int { return p.pool.size() }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
-	"parley/host"
 	"parley/host/guest/internal/memfs"
+	"parley/internal/model"
 	"parley/internal/runner/packed"
 	"parley/internal/system/diskcache"
 )
@@ -22,7 +22,7 @@ import (
 // Limits apply per instance, not here.
 type program struct {
 	key  programKey
-	took atomic.Pointer[host.Compilation]
+	took atomic.Pointer[model.Compilation]
 
 	meteredEntry atomic.Pointer[string] // of the compile cache; nil or "": none
 
@@ -170,7 +170,7 @@ func (g *program) compile(ctx context.Context, o *Options) (first bool, err erro
 	if g.grewCache { // also if only its data is new
 		diskcache.Added(g.key.cacheDir, 0)
 	}
-	compilation := &host.Compilation{Took: time.Since(start), Cached: cached}
+	compilation := &model.Compilation{Took: time.Since(start), Cached: cached}
 	if first = g.took.CompareAndSwap(nil, compilation); !cached {
 		g.took.Store(compilation) // a plugin that waited for this one may have overtaken it
 	}

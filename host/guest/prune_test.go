@@ -55,7 +55,7 @@ func TestUnusedCodeLeavesTheCache(t *testing.T) {
 	setAge(t, running, 8*day)
 	setAge(t, metered, 8*day)
 	diskcache.SetLimit(dir, 1)
-	PruneCache(dir)
+	diskcache.Prune(dir)
 	diskcache.SetLimit(dir, 0)
 	wantKept(t, false, ofAnotherHost, recent, older)
 	wantKept(t, true, running, metered, foreign)
@@ -63,7 +63,7 @@ func TestUnusedCodeLeavesTheCache(t *testing.T) {
 	closed(t, p)
 	setAge(t, running, 8*day)
 	setAge(t, metered, 8*day)
-	PruneCache(dir)
+	diskcache.Prune(dir)
 	wantKept(t, false, running, metered)
 }
 

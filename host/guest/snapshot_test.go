@@ -245,7 +245,7 @@ func TestWhoGetsNoSnapshot(t *testing.T) {
 		for range 50 {
 			attemptOfType(t, p, c.kind)
 		}
-		if redistest.Eventually(t, "end of its work", func() bool { _, busy := p.Instances(); return busy == 0 }); p.HasSnapshot() {
+		if redistest.Eventually(t, "end of its work", func() bool { return p.Inspect().Busy == 0 }); p.HasSnapshot() {
 			t.Errorf("%s has a snapshot", name)
 		}
 	}

@@ -37,6 +37,3 @@ func (p *Plugin) MakeSpare(ctx context.Context) {
 	p.sparesMade.Add(1)
 	p.pool.put(in)
 }
-
-// Spares returns how many spares were made and taken. See host.Spared.
-func (p *Plugin) Spares() (made, taken int64) { return p.sparesMade.Load(), p.sparesTaken.Load() }

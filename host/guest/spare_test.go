@@ -20,7 +20,7 @@ func TestSpare(t *testing.T) {
 		}
 		r := attemptOf(t, p, "b")
 		wantCommit(t, r)
-		if made, taken := p.Spares(); made != 1 || taken != 1 || r.InstanceLost != (policy == PerAttempt) {
+		if made, taken := p.Inspect().SparesMade, p.Inspect().SparesTaken; made != 1 || taken != 1 || r.InstanceLost != (policy == PerAttempt) {
 			t.Errorf("%s: %d made, %d taken, lost %v", policy, made, taken, r.InstanceLost)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // runningStatement is an SQL statement on its own goroutine. The guest may run between its waits for it.
@@ -13,7 +13,7 @@ type runningStatement struct {
 	cancel context.CancelFunc
 	held   int           // bytes that the account has for its text and parameters
 	done   chan struct{} // closed after result and err are set
-	result *host.SQLResult
+	result *model.SQLResult
 	err    error
 
 	// The rows of a large result go into blocks that the guest's files use too, so they are stored only while the guest waits.
@@ -21,7 +21,7 @@ type runningStatement struct {
 	storesRow  atomic.Bool
 }
 
-func (in *instance) startStatement(s *host.SQLStatement) {
+func (in *instance) startStatement(s *model.SQLStatement) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(in.parent))
 	r := &runningStatement{cancel: cancel, done: make(chan struct{}), guestWaits: make(chan struct{}, 1)}
 	store, sql := s.Overflow, in.inv.SQL

@@ -3,6 +3,7 @@ package guest
 import (
 	"parley/host"
 	"parley/host/guest/internal/memfs"
+	"parley/internal/model"
 )
 
 var _ host.Inspected = (*Plugin)(nil)
@@ -18,6 +19,9 @@ func (p *Plugin) Inspect() host.Inspection {
 		l.Reply = own.Reply
 	}
 	state.Memory, state.Warning, state.Waste = p.memoryBytes.Load(), p.startWarning(), p.waste(mono())
+	state.CallsOut, state.IsIsolated, state.WaitsForMemory = p.CallsOut(), p.isIsolated(), p.WaitingForMemory()
+	state.Idle, state.Busy, state.Compilation = p.Idle(), int(p.running.Load()), p.Compilation()
+	state.SparesMade, state.SparesTaken = p.sparesMade.Load(), p.sparesTaken.Load()
 	if b := p.opts.Budget; b != nil {
 		state.DefaultBudget = b.IsDefault
 		if p.running.Load() > 0 || p.WaitingForMemory() {
@@ -28,7 +32,7 @@ func (p *Plugin) Inspect() host.Inspection {
 }
 
 // addUsage adds what the attempt used, besides its HTTP calls.
-func (in *instance) addUsage(u *host.Usage) {
+func (in *instance) addUsage(u *model.Usage) {
 	u.Memory, u.HostCalls, u.Effects, u.EffectBytes = in.memory.peak, in.hostCalls, len(in.effects), in.effectBytes
 	u.TmpBytes, u.TmpFiles = in.files.Peak.Bytes, in.files.Peak.Files
 	if in.files.Exceeded == memfs.TempBytes {
@@ -41,8 +45,8 @@ func (in *instance) addUsage(u *host.Usage) {
 }
 
 // greaterUsage combines the runs of a command in one attempt, to each of which the limits apply on its own.
-func greaterUsage(a, b host.Usage) host.Usage {
-	return host.Usage{
+func greaterUsage(a, b model.Usage) model.Usage {
+	return model.Usage{
 		Memory: max(a.Memory, b.Memory), HostCalls: max(a.HostCalls, b.HostCalls), Effects: max(a.Effects, b.Effects),
 		EffectBytes: max(a.EffectBytes, b.EffectBytes), Output: max(a.Output, b.Output), Reply: max(a.Reply, b.Reply),
 		HTTPOpen: max(a.HTTPOpen, b.HTTPOpen), HTTPRequest: max(a.HTTPRequest, b.HTTPRequest), HTTPResponse: max(a.HTTPResponse, b.HTTPResponse),

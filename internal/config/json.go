@@ -8,12 +8,14 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"parley/internal/text/usertext"
 )
 
 // parseDocument returns the top node of data, or nil if it has none. JSON has its own parser, because the YAML package rejects or changes
 // some valid JSON: the escape \/, surrogate pairs, tabs, long keys, and line separators in strings.
 func parseDocument(name string, data []byte) (*yaml.Node, error) {
-	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	data = usertext.TrimMark(data)
 	start, isObject := bytes.CutPrefix(bytes.TrimSpace(data), []byte("{"))
 	if !isObject {
 		return document(name, data)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"parley/broker"
-	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/runner/push"
 )
@@ -220,7 +220,7 @@ func (c *checker) push(i int) {
 	} else if password, _ := req.URL.User.Password(); len(push.SecretsIn(req.URL.User.Username()+":"+password)) > 0 { // a slash in it would change the host
 		c.bad(`push.url can have ${NAME} only in its path and query; for a password use headers: {Authorization: "Basic ${NAME}"}`, "plugins", i, "push", "url")
 	}
-	req := &host.HTTPRequest{Header: http.Header{}}
+	req := &model.HTTPRequest{Header: http.Header{}}
 	c.secretsDeclared(i, push.SecretsIn(p.Push.URL), "url")
 	c.secretsDeclared(i, p.Push.SigningSecrets, "signing_secrets")
 	for _, name := range slices.Sorted(maps.Keys(p.Push.Headers)) {

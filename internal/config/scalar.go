@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"parley/api"
-
 	"go.yaml.in/yaml/v3"
+
+	"parley/internal/text/timestamp"
 )
 
 // Switch is on or off; true and false are accepted for the same.
@@ -196,5 +196,5 @@ func kindOf(n *yaml.Node) string {
 	return strconv.Quote(n.Value)
 }
 
-// ParseDuration reads a duration such as 500ms, 2h or 7d; see api.ParseDuration.
-func ParseDuration(text string) (time.Duration, error) { return api.ParseDuration(text) }
+// ParseDuration reads a duration such as 500ms, 2h or 7d; see timestamp.ParseDuration.
+func ParseDuration(text string) (time.Duration, error) { return timestamp.ParseDuration(text) }

@@ -2,7 +2,6 @@ package model
 
 import (
 	"cmp"
-	"context"
 	"time"
 )
 
@@ -45,17 +44,6 @@ type AccessTokenSet struct {
 	Tokens   []AccessToken // sorted by name
 	Revision string        // changes whenever a token is created, changed or revoked
 	Now      time.Time     // the broker's clock
-}
-
-// AccessTokenStore keeps the access tokens of a namespace. Each change is an event.
-type AccessTokenStore interface {
-	// CreateAccessToken stores t and returns it with its creator and times. A ttl of 0 never expires. Errors: ErrTokenExists, ErrQuota, ErrName.
-	CreateAccessToken(ctx context.Context, t AccessToken, ttl time.Duration) (AccessToken, error)
-	// RevokeAccessToken deletes a token, or returns ErrUnknownToken.
-	RevokeAccessToken(ctx context.Context, name string) error
-	// AccessTokens returns all tokens. If they have not changed since known (an earlier result, or the zero value), the call costs one
-	// small read.
-	AccessTokens(ctx context.Context, known AccessTokenSet) (AccessTokenSet, error)
 }
 
 // Expired reports whether t has expired at now, which should be the broker's clock.

@@ -73,11 +73,3 @@ const (
 	KeptSteps = 10_000         // approximate number of newest steps kept
 	KeptFor   = 24 * time.Hour // how long steps are kept, within KeptSteps
 )
-
-// Trail stores the recent history of messages as Steps.
-type Trail interface {
-	// KeepSteps appends steps to the trails of their queues. It is best effort: nothing depends on them.
-	KeepSteps(ctx context.Context, steps []broker.Step) error
-	// Steps calls yield with the steps of all queues since then, those of a queue in their order, until it returns false.
-	Steps(ctx context.Context, since time.Time, yield func(*broker.Step) bool) error
-}

@@ -87,3 +87,10 @@ const PropertyLimitReached = "parley.limit_reached"
 
 // MaxStuckRows is how many stuck outbox rows a DatabaseReport lists.
 const MaxStuckRows = 20
+
+// PoolInfo describes the connections that a host's attempts have to one database.
+type PoolInfo struct {
+	Database        string
+	Used, Idle, Max int
+	Waiting         int // attempts that wait for a connection
+}

@@ -3,6 +3,7 @@ package model
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -134,3 +135,8 @@ func wordPattern(word string) string {
 	}
 	return s.String()
 }
+
+var groupID = regexp.MustCompile(`^[0-9a-f]{10}$`)
+
+// IsGroupID reports whether text has the form of a dead-letter group's id.
+func IsGroupID(text string) bool { return groupID.MatchString(text) }

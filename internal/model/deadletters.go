@@ -1,34 +1,12 @@
 package model
 
 import (
-	"context"
 	"encoding/json"
 	"slices"
 	"time"
 
 	"parley/broker"
 )
-
-// ManyDeadLetters performs bulk operations on a dead-letter queue of any size. No step blocks the store for long, and only one page is kept in
-// memory.
-type ManyDeadLetters interface {
-	// WalkDead calls each for the dead letters that w selects, in sequence number order, until each returns false. One removed meanwhile may be
-	// missed; none is visited twice. It returns ErrUnknownEntity for an unknown path.
-	WalkDead(ctx context.Context, path string, w DeadLetterWalk, each func(*broker.Message) bool) error
-	// PlanResubmit plans a job that resubmits the current dead letters of path, excluding later arrivals. It stores nothing yet. It returns ErrQueueDisabled if
-	// the queue accepts no messages, or ErrUnknownEntity. Each transfer dead letter goes to the queue that rejected it, so those queues are checked later, one
-	// message at a time.
-	PlanResubmit(ctx context.Context, path string) (broker.ResubmitJob, error)
-	// ResubmitMany runs job to its end: it resubmits the dead letters that o selects in sequence number order, as Resubmit does, and calls each with
-	// every outcome. Progress is stored atomically with each batch, so a killed job can be found with ResubmitJobs and resumed without resubmitting
-	// anything twice. On an error, job holds the progress so far. Errors: ErrQueueDisabled if the queue was turned off, ErrJobElsewhere, or ctx's error.
-	ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o ResubmitOptions, each func(seq int64, r Receipt, err error)) error
-	// ResubmitJobs returns the unfinished resubmit jobs of path, newest first. They are kept for a week.
-	ResubmitJobs(ctx context.Context, path string) ([]broker.ResubmitJob, error)
-	// Discard permanently deletes the dead letters of path that w selects, except locked ones, and returns how many. An event records the expected count,
-	// letters, and the actor. An error does not undo earlier deletions.
-	Discard(ctx context.Context, path string, w DeadLetterWalk, letters int64) (int64, error)
-}
 
 // ResubmitOptions selects the dead letters to resubmit and limits the rate.
 type ResubmitOptions struct {

@@ -194,14 +194,6 @@ const AdvisedStateSize = 64 << 10
 // MaxReasonCounts caps the reasons reported per queue, because handlers can make up any number.
 const MaxReasonCounts = 20
 
-// Admin manages entities.
-type Admin interface {
-	EntityAdmin
-	QueueAdmin
-	QueueLister
-	EventReader
-}
-
 // MaxRuntimeScheduleName is the longest name of a RuntimeSchedule, in characters. It keeps NAME@PLANNED-TIME a valid message id.
 const MaxRuntimeScheduleName = 100
 

@@ -118,8 +118,15 @@ type CircuitChange struct {
 	Queue       string // the queue that the plugin reads
 }
 
-// CircuitReporter records circuit breaker changes as events.
-type CircuitReporter interface {
-	// ReportCircuit writes the event circuit_opened or circuit_closed.
-	ReportCircuit(ctx context.Context, c CircuitChange) error
+// MonitorStateText returns the state, with the reason if no attempt can start.
+func MonitorStateText(m *MonitorReport) string {
+	switch {
+	case m.Off:
+		return m.State + " (queue off)"
+	case m.Paused:
+		return m.State + " (activation off)"
+	case m.Recess != "":
+		return m.State + " (plugin cannot run)"
+	}
+	return m.State
 }

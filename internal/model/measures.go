@@ -1,7 +1,6 @@
 package model
 
 import (
-	"context"
 	"time"
 
 	"parley/broker"
@@ -65,13 +64,4 @@ type QueueMemory struct {
 	DeadLetters int64
 	Logs        int64 // events and trace steps
 	State       int64 // all other keys: the state of sessions, conversations, deduplication, schedules and settings
-}
-
-// Meter provides metrics for monitoring.
-type Meter interface {
-	// Measure reads all queues and servers in a few round trips. Its cost grows with queues, not with messages. Unreadable ones are omitted and
-	// reported in the error.
-	Measure(ctx context.Context) (Measures, error)
-	// ObserveScripts registers f to receive the name and latency of each script call. f runs on the delivery path, on many goroutines.
-	ObserveScripts(f func(script string, took time.Duration))
 }

@@ -79,6 +79,7 @@ type ReaderOptions struct {
 	Limit    int           // max_queue_readers: slots of all readers of all hosts together
 	Lease    time.Duration // how long the reader stays registered without a heartbeat; DefaultLease when 0
 	HostName string        // for display in Redis; free text without spaces
+	Process  string        // as in ReceiveOptions
 	NoState  bool          // do not fetch conversation state with deliveries
 	Share    bool          // leave other hosts that wait for slots their equal share of Limit; see SlotSharer
 	Inbox    bool          // attempts commit in a database first, so a crash counts but triggers no limit; see PropertyLimitReached
@@ -150,22 +151,6 @@ type DeadAttempt struct {
 	ReceivedAt time.Time // as in Delivery
 }
 
-// Receiver is the API of external consumers: peek-lock with a token, or receive-and-delete.
-type Receiver interface {
-	// Receive takes messages of path (a queue or a sub-queue), each under a token of its own, and waits up to opt.Wait for the
-	// first. An empty result is no error. Errors: ErrQueueDisabled (at once, also while waiting), ErrUnknownEntity,
-	// ErrUnknownGroup, ErrUnknownConversation, ErrUnreachable.
-	Receive(ctx context.Context, path string, opt ReceiveOptions) ([]Delivery, error)
-	// Settle ends the delivery with that token. ErrLockLost: it was settled already, or its lock has expired.
-	Settle(ctx context.Context, path, token string, s Settlement) (SettleResult, error)
-	// SettleMany settles many deliveries independently, in linear time. Results are in input order, each with its own error such as ErrLockLost. If the
-	// call fails, only the first results are returned, and the outcome of the rest is unknown.
-	SettleMany(ctx context.Context, path string, many []TokenSettlement) ([]SettleResult, error)
-	// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost is as for Settle. With ErrJobCancelled
-	// the lock is renewed too, but not beyond MaxCancelledLock after the cancellation.
-	Renew(ctx context.Context, path, token string) (time.Time, error)
-}
-
 // ReceiveOptions configures one receive.
 type ReceiveOptions struct {
 	Max          int           // greatest number of groups and plain messages; at least 1
@@ -184,6 +169,8 @@ type ReceiveOptions struct {
 	Numbers []int64
 	// IsPrefetch says that some of the messages will wait for a handler. If such a lock expires, the attempt is only uncertain, unless one was before.
 	IsPrefetch bool
+	// Process names the worker process that receives, which then gets only a few suspects of a crash at a time. "": it is no worker.
+	Process string
 }
 
 // Delivery is one message under a peek-lock. Messages of one group that were received together share the lock of the group until the last of
@@ -208,46 +195,6 @@ type Peeker interface {
 	Peek(ctx context.Context, path string, from int64, max int) ([]broker.Message, error)
 }
 
-// DeadLetters manages a dead-letter queue. path may name either the dead-letter queue or its parent entity.
-type DeadLetters interface {
-	// List returns up to max dead letters with sequence numbers ≥ from, ascending. Sequence numbers are those the messages
-	// had in their source entity.
-	List(ctx context.Context, path string, from int64, max int) ([]broker.Message, error)
-	// Resubmit puts the dead letter seq back at the tail of its queue, atomically and once, with counts reset and reason and description stripped. A dead letter that
-	// parks its group (on_dead_letter: park) returns to its old position, ahead of its conversation's waiting messages, and the group resumes unless another one parks
-	// it. Errors: ErrUnknownMessage, ErrQueueDisabled, ErrResubmitEnded, ErrResubmitted. The last comes with the sequence number from the earlier resubmit, which is
-	// remembered for the 10,000 highest-numbered dead letters.
-	Resubmit(ctx context.Context, path string, seq int64) (Receipt, error)
-	// ResubmitEach resubmits seqs in order, independently, and calls each with every outcome. If it returns an error, the dead letters
-	// not yet reported to each are unchanged, except possibly the first of them.
-	ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r Receipt, err error)) error
-	// Purge deletes all messages that path has when it starts, and returns how many; see QueueAdmin.PurgePlanned.
-	Purge(ctx context.Context, path string) (int64, error)
-	// CommitDead atomically removes the dead letter m and applies effects, which a handler staged when it ran on m and on state, its group's state, outside
-	// any reader. Effects on single messages are rejected. It returns ErrUnknownMessage and ErrMessageHeld as MessageAdmin does, ErrGroupLocked if a reader
-	// holds the group or has changed its state, or an effect's error.
-	CommitDead(ctx context.Context, path string, m *broker.Message, state broker.GroupState, effects []Effect) error
-}
-
-// MessageAdmin removes or replaces single waiting messages by sequence number, whatever the queue's status. Other messages keep their positions and
-// counts. ErrUnknownMessage means that the message does not exist; ErrMessageHeld names the lock holder and the lock's expiry.
-type MessageAdmin interface {
-	// DeadLetterMessage dead-letters a message, keeping its counts and last error. on_dead_letter decides what happens to its session or conversation.
-	// reason and description may be empty and are truncated to MaxReasonChars. It returns ErrDeadLetterAgain if path is a dead-letter queue, and
-	// ErrInSequence if an earlier message of its conversation is waiting.
-	DeadLetterMessage(ctx context.Context, path string, seq int64, reason, description string) error
-	// Cancel deletes scheduled messages by the sequence numbers in their receipts. It deletes all of them, or none with ErrUnknownMessage, which lists those that
-	// are already due or never existed (SC-4).
-	Cancel(ctx context.Context, queue string, seqs ...int64) error
-	// DeleteMessage permanently deletes a message from a queue or dead-letter queue. It returns ErrInSequence if that would leave a
-	// gap in a conversation.
-	DeleteMessage(ctx context.Context, path string, seq int64) error
-	// EditMessage replaces a queued message or dead letter with m, a new message with its own id. The original is kept as a dead letter with
-	// ReasonEdited, which names the new one and cannot be resubmitted. m must have the original's session and type, and no id, time to live or delay. It
-	// returns ErrLockedHeader otherwise, or if the message is scheduled, deferred or part of a conversation, and ErrResubmitted if it was edited before.
-	EditMessage(ctx context.Context, path string, seq int64, m broker.Outgoing) (Receipt, error)
-}
-
 // Dialogs provides the conversation operations for callers outside a handler. Each call is one unit of work of its own.
 type Dialogs interface {
 	// Begin creates the initiator's endpoint (DG-2). Errors: ErrUnknownService, ErrUnknownContract, ErrLifetime, ErrGroupService, ErrName.
@@ -260,18 +207,6 @@ type Dialogs interface {
 	Endpoint(ctx context.Context, handle string) (broker.Endpoint, error)
 	// Endpoints calls yield for each endpoint of queue ("" : all queues) until it returns false; state "" : any state.
 	Endpoints(ctx context.Context, queue, state string, yield func(broker.Endpoint) bool) error
-}
-
-// DialogVerbs provides the remaining conversation operations, for operators. Each waits up to wait while a reader holds the
-// group, then returns ErrGroupLocked.
-type DialogVerbs interface {
-	// Timer arms or re-arms the timer of this side: after a duration, or by a cron spec in a zone. after 0 without a spec
-	// cancels. Errors: ErrUnknownConversation, ErrTimerState, ErrTimerBeyondLifetime, ErrTimerValue.
-	Timer(ctx context.Context, handle string, after time.Duration, cron, zone string, wait time.Duration) error
-	// Move moves the conversation to the group with that UUID, creating it when it does not exist. Errors: ErrUnknownConversation,
-	// ErrMoveState, ErrMoveTarget, ErrParked.
-	Move(ctx context.Context, handle, group string, wait time.Duration) error
-	Retainer
 }
 
 // DialogInspector shows a conversation whole, for operators.

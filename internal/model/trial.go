@@ -2,10 +2,12 @@ package model
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"parley/broker"
+	"parley/internal/text/english"
 )
 
 // Tally counts the work that one plugin version handled: the first attempt at each message, because retries are more likely to fail, and each
@@ -212,4 +214,9 @@ func (t *Trial) Add(o *Trial) {
 		d.Count += t.Differences[name].Count
 		t.Differences[name] = d
 	}
+}
+
+// Failures is a number of failures with its share.
+func Failures(units, failed int64) string {
+	return fmt.Sprintf("%d of %d (%s)", failed, units, english.Percent(Tally{Units: units, Failed: failed}.FailureShare()))
 }

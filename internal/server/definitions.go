@@ -81,7 +81,7 @@ func (s *Server) isMissing(ctx context.Context, f *config.File, path string) (en
 	if !s.opt.NoApply && (slices.Contains(f.QueueNames(), entity) || slices.Contains(topicNames(f), entity)) {
 		return entity, false, nil
 	}
-	queues, err := s.broker.Queues(ctx)
+	queues, err := s.broker.QueueNames(ctx)
 	return entity, err == nil && !slices.Contains(queues, entity), err
 }
 

@@ -16,6 +16,7 @@ import (
 	"parley/internal/model/dialogarchive"
 	"parley/internal/model/jobhistory"
 	"parley/internal/runner/postgres"
+	"parley/internal/system/sleep"
 	"parley/internal/workflow/journal"
 )
 
@@ -82,9 +83,7 @@ func (c *historyCopier) run(ctx context.Context) {
 			wait = 0
 		}
 		wasFailing = err != nil
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !sleep.For(ctx, wait) {
 			return
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -44,10 +45,8 @@ func (s *Server) awaitCredentials(ctx context.Context, grace time.Duration) bool
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
 	for {
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, credentialsPoll) {
 			return false
-		case <-time.After(credentialsPoll):
 		}
 		if s.reconnect(ctx) == nil {
 			return true

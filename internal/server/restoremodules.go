@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // A namespace with many versions is checked less often.
@@ -31,10 +32,7 @@ func (s *Server) restoreModules(ctx context.Context) {
 			}
 			wait *= time.Duration(1 + len(references)/versionsPerInterval)
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, wait)
 	}
 }
 

@@ -5,9 +5,9 @@ import (
 	"context"
 	"log/slog"
 
-	"parley/host"
 	"parley/internal/config"
 	"parley/internal/diagnose/observe"
+	"parley/internal/model"
 	"parley/internal/system/buildinfo"
 	"parley/tracing"
 )
@@ -70,8 +70,8 @@ func (s *Server) nameServices(f *config.File) {
 	s.telemetry.NameServices(byQueue)
 }
 
-func (s *Server) pools() []host.PoolInfo {
-	var all []host.PoolInfo
+func (s *Server) pools() []model.PoolInfo {
+	var all []model.PoolInfo
 	for _, db := range s.databases {
 		all = append(all, db.Pool())
 	}

@@ -25,7 +25,7 @@ type TaskBroker interface {
 	// QueueSettings has the limit and backoff of attempts.
 	QueueSettings(ctx context.Context, queue string) (broker.QueueSettings, error)
 	// ReceiveWorkflows locks jobs.
-	ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error)
+	ReceiveWorkflows(ctx context.Context, queue, process string, most int, wait time.Duration) ([]model.Delivery, error)
 	// Locked finds a token's message, with the head of its journal.
 	Locked(ctx context.Context, path string, tokens []string) ([]model.Delivery, error)
 	// CheckEffect rejects what a commit would.
@@ -57,14 +57,14 @@ const (
 	storeTimeout    = 10 * time.Second // for what must finish even if the worker has gone
 )
 
-// Receive locks up to most jobs that need their worker. It also returns the broker's time.
-func (p *Dispatcher) Receive(ctx context.Context, queue string, most, parallel int, wait time.Duration) ([]Task, time.Time, error) {
+// Receive locks up to most jobs that need their worker. It also returns the broker's time. process is as in model.ReceiveOptions.
+func (p *Dispatcher) Receive(ctx context.Context, queue, process string, most, parallel int, wait time.Duration) ([]Task, time.Time, error) {
 	for deadline := time.Now().Add(wait); ; {
 		settings, err := p.Broker.QueueSettings(ctx, queue)
 		if err != nil {
 			return nil, time.Time{}, err
 		}
-		deliveries, err := p.Broker.ReceiveWorkflows(ctx, queue, most, max(0, time.Until(deadline)))
+		deliveries, err := p.Broker.ReceiveWorkflows(ctx, queue, process, most, max(0, time.Until(deadline)))
 		if len(deliveries) == 0 {
 			return nil, time.Time{}, err
 		}

@@ -97,7 +97,7 @@ type PoisonTracer interface {
 	model.Peeker
 	// ServiceStatus returns the queue of a service, and its status.
 	ServiceStatus(ctx context.Context, service string) (queue string, status broker.QueueStatus, last int64, err error)
-	// Queue is as in model.QueueAdmin.
+	// Queue returns the state of a queue.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 }
 

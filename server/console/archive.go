@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/text/timestamp"
 	"parley/server/console/internal/view"
 )
 
@@ -35,8 +36,8 @@ func showArchive(v *visit) error {
 		p.Queue = p.Queues[0]
 	}
 	req := api.ArchiveRequest{Queue: p.Queue, Service: v.Param("service"), Cursor: v.Param("from"), Max: pageSize}
-	if req.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
-		req.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC())
+	if req.Since, err = timestamp.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
+		req.Until, err = timestamp.ParseTime("until", v.Param("until"), s.at.UTC())
 	}
 	if err == nil && p.Queue != "" {
 		p.Dialogs, p.Next, err = v.admin.ArchivedDialogs(v.ctx, req)

@@ -9,7 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
-	"parley/server/console/internal/view"
+	"parley/internal/text/english"
 )
 
 // What a route requires of its caller's role. The use case checks the scope.
@@ -98,7 +98,7 @@ func (v *visit) parseForm(limit int64) error {
 	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, limit)
 	err := v.r.ParseForm()
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
-		return broker.ErrMessageSize.With("the form is larger than %s", view.ByteSize(limit))
+		return broker.ErrMessageSize.With("the form is larger than %s", english.Bytes(limit))
 	}
 	if err != nil {
 		return broker.ErrInvalid.With("the request is malformed: %v", err)

@@ -98,7 +98,7 @@ func (v *visit) renderConfirmation(purge bool) error {
 		}
 		p.DeadLetterSearch, p.State, p.Groups = found, state, view.Regroup(found.Groups, "error")
 		p.Groups = p.Groups[:min(len(p.Groups), maxSummarized)]
-		p.Since, p.Until = timestamp(p.Filter.Since), timestamp(p.Filter.Until)
+		p.Since, p.Until = exactTime(p.Filter.Since), exactTime(p.Filter.Until)
 	}
 	for path, n := range p.ByPath {
 		if err := v.checkSees(path); err != nil {
@@ -118,7 +118,7 @@ func (v *visit) renderConfirmation(purge bool) error {
 
 func purgePhrase(count int64) string { return "purge " + strconv.FormatInt(count, 10) }
 
-func timestamp(t time.Time) string {
+func exactTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}

@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model/convert"
+	"parley/internal/text/timestamp"
 )
 
 // deadLetterQuery is the selection that the parameters of a dead-letter page describe.
@@ -48,10 +49,10 @@ func (v *visit) deadLetterQuery() (deadLetterQuery, error) {
 	if err != nil {
 		return q, err
 	}
-	if q.filter.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err != nil {
+	if q.filter.Since, err = timestamp.ParseTime("since", v.Param("since"), s.at.UTC()); err != nil {
 		return q, err
 	}
-	if q.filter.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC()); err != nil {
+	if q.filter.Until, err = timestamp.ParseTime("until", v.Param("until"), s.at.UTC()); err != nil {
 		return q, err
 	}
 	if _, err := q.filter.Compile(); err != nil {

@@ -12,13 +12,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"parley/admin"
 	"parley/api"
+	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/hidden/inclient"
-	"parley/internal/model"
 	"parley/internal/testkit/redistest"
 )
 
@@ -32,20 +31,10 @@ type site struct {
 	t       testing.TB
 	ctx     context.Context
 	admin   *admin.Admin
-	broker  brokerOfSite
+	broker  *redisbroker.Broker
 	handler *Handler
 	server  *httptest.Server
 	tokens  int
-}
-
-// brokerOfSite is what the tests use to set up states that no use case creates.
-type brokerOfSite interface {
-	PublishHostSettings(ctx context.Context, host, text string, ttl time.Duration) error
-	model.EntityAdmin
-	model.Hosts
-	model.Deployments
-	model.Trail
-	ReportDatabase(context.Context, model.DatabaseReport) error
 }
 
 // newSite uses the embedded server if redisURL is empty.

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/text/timestamp"
 )
 
 // searchBox returns the text of the search box as words or as a filter. It is a filter if it is a valid one, unless the user has
@@ -42,8 +43,8 @@ func (v *visit) jobFilter() (f api.JobFilter, err error) {
 	_, where := v.searchBox()
 	f.Where, f.Status = cmp.Or(where, strings.TrimSpace(v.Param("where"))), broker.JobStatus(v.Param("status"))
 	f.Type, f.IDPrefix, f.Version = strings.TrimSpace(v.Param("type")), strings.TrimSpace(v.Param("prefix")), strings.TrimSpace(v.Param("version"))
-	if f.Since, err = api.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
-		f.Until, err = api.ParseTime("until", v.Param("until"), s.at.UTC())
+	if f.Since, err = timestamp.ParseTime("since", v.Param("since"), s.at.UTC()); err == nil {
+		f.Until, err = timestamp.ParseTime("until", v.Param("until"), s.at.UTC())
 	}
 	return f, err
 }

@@ -14,6 +14,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/model/convert"
+	"parley/internal/text/english"
 	"parley/server/console/internal/view"
 )
 
@@ -161,7 +162,7 @@ func whyNotEditable(m *broker.Message) string {
 	case m.Dead != nil && (m.Dead.Raw != nil || m.Dead.Target != ""):
 		return "a malformed entry or a transfer dead letter cannot be edited"
 	case len(m.Body) > maxEditableBytes:
-		return "the editor opens bodies of up to " + view.ByteSize(maxEditableBytes) + "; use parley deadletter edit --body-file"
+		return "the editor opens bodies of up to " + english.Bytes(maxEditableBytes) + "; use parley deadletter edit --body-file"
 	}
 	return ""
 }

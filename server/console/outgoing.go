@@ -5,6 +5,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/text/timestamp"
 )
 
 // outgoing reads a message from the send form or the rule tester.
@@ -13,7 +14,7 @@ func (v *visit) outgoing() (api.Outgoing, error) {
 	m.ContentType, m.Subject, m.CorrelationID = v.Param("content_type"), v.Param("subject"), v.Param("correlation_id")
 	if delay := strings.TrimSpace(v.Param("delay")); delay != "" {
 		var err error
-		if m.Delay, err = api.ParseDuration(delay); err != nil {
+		if m.Delay, err = timestamp.ParseDuration(delay); err != nil {
 			return m, broker.ErrInvalid.With("the delay %v", err)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
-	"parley/internal/model/workernote"
 )
 
 // With the feature crashes, one worker process serves two queues of its own. It dies whenever it gets the message culprit, which to the
@@ -112,7 +111,7 @@ func (w *world) hasCrashWork() bool {
 
 func (w *world) receiveAs(process string) (held []heldMessage) {
 	for _, queue := range crashQueues {
-		got, _ := w.broker.Receive(workernote.ForProcess(w.ctx, process), queue, model.ReceiveOptions{Max: 20}) // the next round tries again
+		got, _ := w.broker.Receive(w.ctx, queue, model.ReceiveOptions{Process: process, Max: 20}) // the next round tries again
 		for _, delivery := range got {
 			held = append(held, heldMessage{delivery, queue})
 		}

@@ -50,7 +50,7 @@ type taskWorker struct {
 func (h nativeHandler) pollTasks(ctx context.Context, c *parley.Client) {
 	hosts := [2]*workflow.Dispatcher{inclient.Of(c).WorkflowTasks(), inclient.Of(c).WorkflowTasks()}
 	for ctx.Err() == nil {
-		tasks, _, err := hosts[0].Receive(ctx, h.Queue, 1, 1, taskPollWait)
+		tasks, _, err := hosts[0].Receive(ctx, h.Queue, "", 1, 1, taskPollWait)
 		if err != nil {
 			nativeUnit{ctx: ctx}.Work(100 * time.Millisecond)
 		}

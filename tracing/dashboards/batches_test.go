@@ -29,6 +29,7 @@ import (
 	"parley/internal/testkit/compiled"
 	"parley/internal/testkit/redistest"
 	"parley/internal/testkit/tier"
+	"parley/internal/text/english"
 )
 
 // ledger is what a handler has done, by its own count.
@@ -223,7 +224,7 @@ func (s *batchScene) checkDashboards(since time.Time) {
 }
 
 func (s *batchScene) checkCommandsAndConsole() {
-	name, share := s.host.Host().Monitors()[0].Plugin, api.Percent(float64(s.failed)/float64(s.delivered))
+	name, share := s.host.Host().Monitors()[0].Plugin, english.Percent(float64(s.failed)/float64(s.delivered))
 	s.shows("monitor --hosts", s.command("monitor", "--hosts", "--once"), ` 0 %d %d %d %d \d{4}-`, s.attempts, s.committed, s.rolledBack, s.dead)
 	s.shows("plugin show", s.command("plugin", "show", name), `messages %d, in %d attempts failed %d of %[1]d \(%[4]s\).* %[1]d %[2]d %[4]s 0 0 `, s.delivered, s.attempts, s.failed, share)
 	detail, err := s.admin.Plugin(s.Context(), api.PluginRequest{Plugin: name})

@@ -110,7 +110,7 @@ func boards(t *testing.T) []board {
 func TestTheChartHasTheseFiles(t *testing.T) {
 	for _, name := range []string{"alerts.yml", "operations.json", "plugin.json"} {
 		if read(t, name) != read(t, "../../deploy/helm/parley/dashboards/"+name) {
-			t.Errorf("the chart's copy differs: run cp tracing/dashboards/%s deploy/helm/parley/dashboards", name)
+			t.Errorf("deploy/helm/parley/dashboards/%s must be a link to the file of this folder", name)
 		}
 	}
 }

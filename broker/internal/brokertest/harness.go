@@ -8,23 +8,16 @@ import (
 	"parley/internal/model"
 )
 
-// Broker combines all interfaces of package broker, as one client of one namespace implements them.
+// Broker is what the suite calls of one client of one namespace.
 type Broker interface {
 	model.Sender
 	model.Readers
 	model.Waker
 	model.Maintainer
-	model.Receiver
 	model.Peeker
-	model.DeadLetters
-	model.ManyDeadLetters
-	model.MessageAdmin
-	model.Sessions
 	model.Dialogs
-	model.DialogVerbs
-	model.Admin
-	model.Meter
-	model.Auditor
+	model.Retainer
+	operations
 	model.Deployments
 	// Sweep returns those of queues that have deliverable work.
 	Sweep(ctx context.Context, queues []string) ([]string, error)

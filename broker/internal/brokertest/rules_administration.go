@@ -109,6 +109,6 @@ func everyQueue(e *env) {
 		seen = append(seen, name)
 		return true
 	})
-	names, _ := e.h.Broker.Queues(e.ctx)
+	names, _ := e.h.Broker.QueueNames(e.ctx)
 	e.equal("queues", []any{seen, err}, []any{names, nil})
 }

@@ -10,6 +10,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/text/timestamp"
 )
 
 // TestEventsForScripts: filters, proper types, no empty fields.
@@ -80,7 +81,7 @@ func TestPastTimes(t *testing.T) {
 		"15m": "15m0s ", "2d": "48h0m0s ", "04:30": "0s 2026-03-04T04:30:00+01:00", "23:50": "0s 2026-03-03T23:50:00+01:00", "2026-03-01": "0s 2026-03-01T00:00:00+01:00",
 		"2026-03-01 10:00": "0s 2026-03-01T10:00:00+01:00", "2026-01-31T02:00:00Z": "0s 2026-01-31T02:00:00Z",
 	} {
-		ago, at, err := api.ParsePastTime("--since", text, now)
+		ago, at, err := timestamp.ParsePastTime("--since", text, now)
 		got := ago.String() + " "
 		if !at.IsZero() {
 			got += at.Format(time.RFC3339)

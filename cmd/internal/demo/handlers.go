@@ -9,6 +9,7 @@ import (
 	"parley/broker"
 	"parley/internal/runner/native"
 	"parley/internal/server"
+	"parley/internal/system/sleep"
 )
 
 type order struct {
@@ -33,12 +34,10 @@ func handlers() []server.Handler {
 
 // work stands for a call to another service.
 func work(ctx context.Context, _ *native.Message) error {
-	select {
-	case <-time.After(20*time.Millisecond + rand.N(150*time.Millisecond)):
-		return nil
-	case <-ctx.Done():
+	if !sleep.For(ctx, 20*time.Millisecond+rand.N(150*time.Millisecond)) {
 		return ctx.Err()
 	}
+	return nil
 }
 
 // gatewayIsDown is true for 20 seconds of every three minutes. Its dead letters succeed when they are resubmitted afterwards.

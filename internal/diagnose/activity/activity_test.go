@@ -150,7 +150,7 @@ func TestAnOutageDelaysNoAttemptAndItsDropsAreCounted(t *testing.T) {
 			const attempts = 1000
 			for range attempts {
 				before := time.Now()
-				p.Logged(invocation("v", 1), host.LogLine{Text: strings.Repeat("x", 4000)})
+				p.Logged(invocation("v", 1), model.LogLine{Text: strings.Repeat("x", 4000)})
 				p.Ended(invocation("v", 1), ended(model.VerdictRollback, 1))
 				if time.Since(before) > 0 {
 					t.Fatalf("%s: an attempt waited", name)
@@ -177,7 +177,7 @@ func TestAFloodOfRetriesLeavesRoomForNewMessages(t *testing.T) {
 			p.Ended(invocation("v", 2), ended(model.VerdictRollback, 1))
 		}
 		res := ended(model.VerdictRollback, 1)
-		res.Logs = append([]host.LogLine{{Stream: "log", Text: "Error: hunter2\n at line 9"}}, slices.Repeat([]host.LogLine{{Stream: "stdout", Text: "noise"}}, 1000)...)
+		res.Logs = append([]model.LogLine{{Stream: "log", Text: "Error: hunter2\n at line 9"}}, slices.Repeat([]model.LogLine{{Stream: "stdout", Text: "noise"}}, 1000)...)
 		p.Ended(invocation("v", 1), res)
 		d, kept := s.detail(t, 0), s.logs["failures/q"]
 		var last api.PluginFailure
@@ -194,7 +194,7 @@ func TestDestinationsAreBounded(t *testing.T) {
 		s, p := start(t)
 		res := ended(model.VerdictCommit, 1)
 		for i := range 100 {
-			res.Calls = append(res.Calls, host.HTTPCall{Scheme: "https", Host: fmt.Sprintf("c%d.test", i), Port: 443, Status: 200})
+			res.Calls = append(res.Calls, model.HTTPCall{Scheme: "https", Host: fmt.Sprintf("c%d.test", i), Port: 443, Status: 200})
 		}
 		p.Ended(invocation("v", 1), res)
 		all, calls := s.detail(t, 0).Destinations, int64(0)

@@ -73,10 +73,10 @@ func TestATraceKeepsItsLongestAndFailedSpansWithTheirParents(t *testing.T) {
 		res.Telemetry = &host.GuestTelemetry{Dropped: 7}
 		res.Spans = []host.GuestSpan{{Name: "outer", Start: at, End: at}, {Name: "inner", Start: at, End: at, Parent: 1}}
 		for i := range 5000 {
-			res.Statements = append(res.Statements, host.SQLCall{Text: "SELECT 1", Start: at.Add(time.Duration(i)), End: at.Add(time.Millisecond)})
+			res.Statements = append(res.Statements, model.SQLCall{Text: "SELECT 1", Start: at.Add(time.Duration(i)), End: at.Add(time.Millisecond)})
 		}
-		res.Statements[4000] = host.SQLCall{Text: "SELECT\n  slowly", Start: at, End: at.Add(900 * time.Millisecond), Span: 2}
-		res.Calls = []host.HTTPCall{{Method: "GET", Scheme: "https", Host: "shop.example", Port: 443, Status: 503, Start: at.Add(time.Second), End: at.Add(time.Second)}}
+		res.Statements[4000] = model.SQLCall{Text: "SELECT\n  slowly", Start: at, End: at.Add(900 * time.Millisecond), Span: 2}
+		res.Calls = []model.HTTPCall{{Method: "GET", Scheme: "https", Host: "shop.example", Port: 443, Status: 503, Start: at.Add(time.Second), End: at.Add(time.Second)}}
 		r.Ended(invocation("v", 1), res)
 		kept := s.attempts(FailureLog("q"))[0]
 		got := fmt.Sprint(kept.Attributes, len(kept.Spans), kept.OmittedSpans, kept.Dropped, kept.Spans[:3], kept.Spans[len(kept.Spans)-1])

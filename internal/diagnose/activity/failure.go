@@ -109,7 +109,7 @@ func (p *plugin) failedOn(messages []broker.Message, inv *host.Invocation, res *
 }
 
 // endOf returns the last lines of each stream. Of a last line that is too long it keeps the start, where an error and its innermost frames are.
-func endOf(logs []host.LogLine) (kept []api.OutputLine, truncated bool) {
+func endOf(logs []model.LogLine) (kept []api.OutputLine, truncated bool) {
 	type size struct{ lines, bytes int }
 	streams := map[string]size{}
 	kept = []api.OutputLine{}

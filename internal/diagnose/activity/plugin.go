@@ -217,7 +217,7 @@ func (p *plugin) JobFailed(u *model.Unit, digest string) {
 // circuitOpen is the ErrorType of a call that a circuit breaker kept from being sent.
 const circuitOpen = "circuit_open"
 
-func (s *Stats) called(c *host.HTTPCall) {
+func (s *Stats) called(c *model.HTTPCall) {
 	if c.ErrorType == circuitOpen {
 		return
 	}
@@ -248,7 +248,7 @@ func (p *plugin) Refused(inv *host.Invocation, res *host.Result, why error) {
 }
 
 // Logged implements host.Recorder.
-func (p *plugin) Logged(inv *host.Invocation, line host.LogLine) {
+func (p *plugin) Logged(inv *host.Invocation, line model.LogLine) {
 	if p.recorder.opt.Storage == 0 {
 		return
 	}
@@ -300,7 +300,7 @@ func (p *plugin) refTo(messages []broker.Message, inv *host.Invocation) api.Atte
 }
 
 // outputLine copies text, which may be a small part of a large string.
-func outputLine(line *host.LogLine, text string) api.OutputLine {
+func outputLine(line *model.LogLine, text string) api.OutputLine {
 	const lowest, step = -4, 4 // slog's numbers
 	levels, stated := api.LogLevels(), logline.Parse(line.Level, text).Level
 	level := levels[min(max(int(stated)-lowest, 0)/step, len(levels)-1)]

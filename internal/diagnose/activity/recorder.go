@@ -13,6 +13,7 @@ import (
 	"parley/api"
 	"parley/host"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -154,12 +155,10 @@ func (r *Recorder) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		select {
-		case <-time.After(writeInterval):
-			r.writeAll(ctx, false)
-		case <-ctx.Done():
+		if !sleep.For(ctx, writeInterval) {
 			return
 		}
+		r.writeAll(ctx, false)
 	}
 }
 

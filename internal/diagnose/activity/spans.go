@@ -58,7 +58,7 @@ func spansOf(res *host.Result) []timedSpan {
 	return all
 }
 
-func callError(c *host.HTTPCall) string {
+func callError(c *model.HTTPCall) string {
 	if c.Status >= http.StatusBadRequest {
 		return "status " + strconv.Itoa(c.Status)
 	}
@@ -167,7 +167,7 @@ func (b *traceBuilder) describe(s *timedSpan) (span api.AttemptSpan) {
 }
 
 // originOf writes a call's server as outbound.Origin does, which names the circuit breakers.
-func originOf(c *host.HTTPCall) string {
+func originOf(c *model.HTTPCall) string {
 	name := c.Scheme + "://" + net.JoinHostPort(c.Host, strconv.Itoa(c.Port))
 	if c.Scheme == "http" && c.Port == 80 || c.Scheme == "https" && c.Port == 443 {
 		return name[:strings.LastIndexByte(name, ':')]

@@ -44,7 +44,7 @@ func TestUsageCountsWhatRanAndWhatWasCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, p := start(t)
 		inv, res := invocation("v", 1), ended(model.VerdictCommit, time.Second)
-		res.Fuel, res.Calls, res.Settlement.Unit = 7, []host.HTTPCall{{}, {ErrorType: circuitOpen}}, inv.Unit
+		res.Fuel, res.Calls, res.Settlement.Unit = 7, []model.HTTPCall{{}, {ErrorType: circuitOpen}}, inv.Unit
 		p.Ended(inv, res) // and then it loses its lock
 		p.Ended(inv, res)
 		p.Refused(inv, res, errors.New("rejected"))

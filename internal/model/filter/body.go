@@ -7,8 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"parley/internal/text/usertext"
 )
 
 // bodyValue is what a body has at a path.
@@ -57,7 +56,7 @@ func (n *node) presence(m *Message) (Value, error) {
 
 // find checks all of body, and returns its values by path.
 func (at *BodyPaths) find(body []byte) (map[string]bodyValue, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), body)
+	text, err := usertext.Decode(body)
 	values, in := map[string]bodyValue{}, jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if err == nil {
 		err = at.read(in, values)

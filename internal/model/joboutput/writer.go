@@ -9,6 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -124,9 +125,7 @@ func (w *Writer) storeWithRetries(next broker.JobAppend) error {
 		if !model.Unanswered(err) {
 			return err
 		}
-		select {
-		case <-time.After(retryInterval):
-		case <-w.ctx.Done():
+		if !sleep.For(w.ctx, retryInterval) {
 			return err
 		}
 	}

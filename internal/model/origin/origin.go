@@ -2,7 +2,6 @@
 package origin
 
 import (
-	"context"
 	"maps"
 
 	"parley/broker"
@@ -35,15 +34,4 @@ func (p Properties) AddTo(m *broker.Outgoing) *broker.Outgoing {
 	marked.Properties = maps.Clone(p)
 	maps.Copy(marked.Properties, m.Properties)
 	return &marked
-}
-
-type key struct{}
-
-// With gives p to the message that a SendWith under ctx stores.
-func With(ctx context.Context, p Properties) context.Context { return context.WithValue(ctx, key{}, p) }
-
-// From returns what With was given.
-func From(ctx context.Context) Properties {
-	p, _ := ctx.Value(key{}).(Properties)
-	return p
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"parley/internal/model/validate/wellformed"
+	"parley/internal/text/usertext"
 )
 
 // MaxBody is the largest body Parse reads, in bytes. A description of 3,000 characters, each written as the longest
@@ -46,7 +47,7 @@ func Parse(body []byte) (code int, description string, err error) {
 
 // children returns the texts of the root's Code and Description elements. The body is known to be well-formed.
 func children(body []byte) (codes, texts []string, err error) {
-	d := xml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\uFEFF"))))
+	d := xml.NewDecoder(bytes.NewReader(usertext.TrimMark(body)))
 	depth := 0
 	for {
 		token, err := d.Token()

@@ -18,3 +18,6 @@ func NewHostName() string {
 
 // RandomSuffix returns 40 random bits as letters and digits.
 func RandomSuffix() string { return strings.ToLower(rand.Text()[:8]) }
+
+// ThisProcess is the Process of handlers that run in the calling program.
+var ThisProcess = rand.Text()

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strconv"
 
-	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -52,11 +52,11 @@ func (c *Call) check() error {
 	return nil
 }
 
-func (r *Response) answer(context.Context) (*host.HTTPResponse, error) {
+func (r *Response) answer(context.Context) (*model.HTTPResponse, error) {
 	if r.Error != "" {
 		return nil, callErrors[r.Error]
 	}
-	resp := &host.HTTPResponse{Status: cmp.Or(r.Status, http.StatusOK), Header: http.Header{}, Body: []byte(r.Body)}
+	resp := &model.HTTPResponse{Status: cmp.Or(r.Status, http.StatusOK), Header: http.Header{}, Body: []byte(r.Body)}
 	for name, value := range r.Headers {
 		resp.Header.Set(name, value)
 	}
@@ -83,8 +83,8 @@ type remote struct {
 	stopped bool // an unlisted call stopped the handler
 }
 
-// intercept is a host.HTTPInterceptor. Each listed call answers one request, in the order of the list.
-func (r *remote) intercept(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
+// intercept is a model.HTTPInterceptor. Each listed call answers one request, in the order of the list.
+func (r *remote) intercept(req *model.HTTPRequest, _ model.HTTPTransport) (model.HTTPTransport, error) {
 	url := req.URL.String()
 	for i := range r.calls {
 		if c := &r.calls[i]; !r.made[i] && c.method() == req.Method && matchesURL(c.URL, url) {
@@ -105,7 +105,7 @@ func matchesURL(want, got string) bool {
 	return matches(want, got) || err == nil && matches(req.URL.String()+want[len(start):], got)
 }
 
-func (r *remote) request(i int, req *host.HTTPRequest) {
+func (r *remote) request(i int, req *model.HTTPRequest) {
 	c, field := &r.calls[i], fmt.Sprintf("http[%d]", i)
 	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
 		if got := req.Header.Get(name); got == "" {

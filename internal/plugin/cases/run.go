@@ -300,7 +300,7 @@ func textsOf(state map[string][]byte) (texts State, others map[string]Bytes) {
 }
 
 // linesOf converts a handler's log lines to the case file format.
-func linesOf(all []host.LogLine) Logs {
+func linesOf(all []model.LogLine) Logs {
 	lines := Logs{}
 	for _, l := range all {
 		level := l.Stream

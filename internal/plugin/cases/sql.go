@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Statement is an SQL statement that a step expects, with its answer. Values are in PostgreSQL's text form, and null is NULL.
@@ -53,15 +54,15 @@ func (s *Statement) check() error {
 	return nil
 }
 
-func (s *Statement) answer() (*host.SQLResult, error) {
+func (s *Statement) answer() (*model.SQLResult, error) {
 	if s.Error != "" {
 		state, text, _ := strings.Cut(s.Error, " ")
-		return nil, &host.SQLError{State: state, Text: text}
+		return nil, &model.SQLError{State: state, Text: text}
 	}
-	result := &host.SQLResult{Count: int64(max(s.Count, len(s.Rows)))}
+	result := &model.SQLResult{Count: int64(max(s.Count, len(s.Rows)))}
 	for _, column := range s.Columns {
 		name, kind, _ := strings.Cut(column, "::")
-		result.Columns = append(result.Columns, host.SQLColumn{Name: name, Type: columnTypes[kind]})
+		result.Columns = append(result.Columns, model.SQLColumn{Name: name, Type: columnTypes[kind]})
 	}
 	for _, row := range s.Rows {
 		values := make([][]byte, len(row))
@@ -77,7 +78,7 @@ func (s *Statement) answer() (*host.SQLResult, error) {
 
 // Database runs the statements of one case on a real server, in place of the answers that its steps list.
 type Database interface {
-	host.SQL
+	model.SQL
 	// EndStep keeps the step's changes for the later steps if res is a commit. It makes res a rollback if a host could not have committed.
 	EndStep(ctx context.Context, res *host.Result) error
 	// Close discards all changes.
@@ -94,8 +95,8 @@ type scriptedSQL struct {
 
 func squeeze(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// Query implements host.SQL. Each listed statement answers once, in the order of the list.
-func (d *scriptedSQL) Query(_ context.Context, got *host.SQLStatement) (*host.SQLResult, error) {
+// Query implements model.SQL. Each listed statement answers once, in the order of the list.
+func (d *scriptedSQL) Query(_ context.Context, got *model.SQLStatement) (*model.SQLResult, error) {
 	text := squeeze(got.Text)
 	for i := range d.statements {
 		if s := &d.statements[i]; !d.ran[i] && matches(squeeze(s.Text), text) {
@@ -109,7 +110,7 @@ func (d *scriptedSQL) Query(_ context.Context, got *host.SQLStatement) (*host.SQ
 	return nil, fmt.Errorf("the step does not list the statement %s", text)
 }
 
-func (d *scriptedSQL) compareParams(i int, got []host.SQLValue) {
+func (d *scriptedSQL) compareParams(i int, got []model.SQLValue) {
 	want := d.statements[i].Params
 	for j := 0; want != nil && j < max(len(want), len(got)); j++ {
 		wantText, gotText := nothing, nothing

@@ -12,6 +12,7 @@ import (
 
 	"parley/internal/model"
 	"parley/internal/system/diskcache"
+	"parley/internal/system/sleep"
 )
 
 // moduleCache keeps modules on disk by digest, so that a restart or rollback needs no download. A damaged file is fetched from Redis again.
@@ -92,9 +93,6 @@ func (mgr *Manager) collectModules(ctx context.Context) {
 	for ctx.Err() == nil {
 		mgr.tendHolds(ctx)
 		diskcache.Prune(mgr.cache.root)
-		select {
-		case <-time.After(time.Hour):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, time.Hour)
 	}
 }

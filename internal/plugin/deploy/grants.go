@@ -65,23 +65,8 @@ func manifestAt(source string) (*manifest.Manifest, error) {
 	return manifest.Of(code)
 }
 
-// CheckModuleGrants checks the module at path against the plugins of a config file that have it as their source, or else its name.
-func CheckModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...any)) error {
-	_, err := ModuleGrants(file, path, m, warn)
-	return err
-}
-
-// ModuleGrants is CheckModuleGrants, and returns those plugins as they would run.
-func ModuleGrants(file, path string, m *manifest.Manifest, warn func(string, ...any)) ([]config.Plugin, error) {
-	f, err := config.Load(file)
-	if err != nil {
-		return nil, err
-	}
-	return ModuleGrantsIn(f, path, m, warn)
-}
-
-// ModuleGrantsIn is ModuleGrants for a file that has been loaded.
-func ModuleGrantsIn(f *config.File, path string, m *manifest.Manifest, warn func(string, ...any)) (_ []config.Plugin, err error) {
+// ModuleGrants checks the module at path against the plugins of f that have it as their source, or else its name. It returns them as they would run.
+func ModuleGrants(f *config.File, path string, m *manifest.Manifest, warn func(string, ...any)) (_ []config.Plugin, err error) {
 	var same, named []int
 	for i, p := range f.Plugins {
 		if p.Push != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/internal/system/diskcache"
+	"parley/internal/system/sleep"
 )
 
 const lockPoll = 50 * time.Millisecond
@@ -35,10 +36,7 @@ func holdCache(ctx context.Context, dir string) (folder string, release func()) 
 		if !isBusy {
 			break
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lockPoll):
-		}
+		sleep.For(ctx, lockPoll)
 	}
 	return "", func() {}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -15,7 +15,7 @@ const maxRecorded = 1 << 20
 
 // recording holds the HTTP calls and SQL statements of the real attempt, and replays them to a shadow. A shadow never calls out.
 type recording struct {
-	next       host.HTTPInterceptor // of the original invocation; may be nil
+	next       model.HTTPInterceptor // of the original invocation; may be nil
 	calls      []*recordedCall
 	statements []*recordedStatement
 	bytes      atomic.Int64
@@ -27,14 +27,14 @@ type recording struct {
 type recordedCall struct {
 	method, url string
 	body        []byte
-	resp        *host.HTTPResponse
+	resp        *model.HTTPResponse
 	err         error
 	cancelled   bool // the handler did not wait for the headers
 	replayed    bool
 }
 
-// record is the host.HTTPInterceptor of the real attempt.
-func (r *recording) record(req *host.HTTPRequest, live host.HTTPTransport) (host.HTTPTransport, error) {
+// record is the model.HTTPInterceptor of the real attempt.
+func (r *recording) record(req *model.HTTPRequest, live model.HTTPTransport) (model.HTTPTransport, error) {
 	if r.next != nil {
 		var err error
 		if live, err = r.next(req, live); err != nil {
@@ -46,7 +46,7 @@ func (r *recording) record(req *host.HTTPRequest, live host.HTTPTransport) (host
 	}
 	c := &recordedCall{method: req.Method, url: req.URL.String(), body: req.Body}
 	r.calls = append(r.calls, c)
-	return func(ctx context.Context) (*host.HTTPResponse, error) {
+	return func(ctx context.Context) (*model.HTTPResponse, error) {
 		resp, err := live(ctx)
 		if resp == nil || r.bytes.Add(int64(resp.Offset+len(resp.Body))) <= maxRecorded {
 			c.resp, c.err, c.cancelled = resp, err, resp == nil && ctx.Err() != nil
@@ -57,8 +57,8 @@ func (r *recording) record(req *host.HTTPRequest, live host.HTTPTransport) (host
 
 func (r *recording) tooLarge() bool { return r.bytes.Load() > maxRecorded }
 
-// replay is the host.HTTPInterceptor of the shadow. It matches by method and URL, and prefers a record with the same body. Headers are not compared.
-func (r *recording) replay(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
+// replay is the model.HTTPInterceptor of the shadow. It matches by method and URL, and prefers a record with the same body. Headers are not compared.
+func (r *recording) replay(req *model.HTTPRequest, _ model.HTTPTransport) (model.HTTPTransport, error) {
 	url := req.URL.String()
 	matches := func(c *recordedCall) bool { return !c.replayed && c.method == req.Method && c.url == url }
 	i := slices.IndexFunc(r.calls, func(c *recordedCall) bool { return matches(c) && slices.Equal(c.body, req.Body) })
@@ -75,7 +75,7 @@ func (r *recording) replay(req *host.HTTPRequest, _ host.HTTPTransport) (host.HT
 	return c.answer, nil
 }
 
-func (c *recordedCall) answer(ctx context.Context) (*host.HTTPResponse, error) {
+func (c *recordedCall) answer(ctx context.Context) (*model.HTTPResponse, error) {
 	if c.cancelled { // the shadow must give up as the running version did
 		<-ctx.Done()
 		return nil, fmt.Errorf("%w: %w", outbound.ErrNoResponse, ctx.Err())

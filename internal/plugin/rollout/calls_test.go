@@ -22,9 +22,9 @@ func caller(sent *int, calls ...string) *fake {
 		for _, call := range calls {
 			f := strings.SplitN(call, " ", 3)
 			req, _ := outbound.NewRequest(f[0], f[1], []byte(f[2]))
-			perform, err := inv.HTTP(req, func(context.Context) (*host.HTTPResponse, error) {
+			perform, err := inv.HTTP(req, func(context.Context) (*model.HTTPResponse, error) {
 				*sent++
-				return &host.HTTPResponse{Status: 200, Body: []byte(strconv.Itoa(*sent))}, nil
+				return &model.HTTPResponse{Status: 200, Body: []byte(strconv.Itoa(*sent))}, nil
 			})
 			if err != nil {
 				return breaks(inv)

@@ -105,7 +105,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 		return c.versions[1].Run(ctx, inv)
 	}
 	if inv.Digest == c.share.Digest {
-		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, host.ErrNotStarted) {
+		if res := c.versions[1].Run(ctx, inv); !errors.Is(res.Fault, model.ErrNotStarted) {
 			return c.onTrial(res, inv.Unit)
 		}
 		c.canary.add(model.FailedTally(inv.Unit))

@@ -68,13 +68,13 @@ func TestACommitOfACanaryThatIsRefusedCountsAsAFailure(t *testing.T) {
 
 // TestACanaryThatDoesNotStartHoldsUpNothing: the version that runs makes the attempt, so the host sees no fault and gives the plugin no rest.
 func TestACanaryThatDoesNotStartHoldsUpNothing(t *testing.T) {
-	c := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: fmt.Errorf("%w: no memory", host.ErrNotStarted)}, 1)
+	c := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: fmt.Errorf("%w: no memory", model.ErrNotStarted)}, 1)
 	inv := first(c, "s:a")
 	if res := c.Run(t.Context(), inv); res.Fault != nil || res.Settlement.Verdict != model.VerdictCommit || res.Settlement.Trial || inv.Digest != "old" {
 		t.Errorf("version %s: %+v", inv.Digest, res)
 	}
-	away := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: host.ErrNoAnswer}, 1)
-	if res := away.Run(t.Context(), first(away, "s:a")); !errors.Is(res.Fault, host.ErrNoAnswer) {
+	away := NewCanary(&fake{digest: "old", handle: commits}, &fake{digest: "new", fault: model.ErrNoAnswer}, 1)
+	if res := away.Run(t.Context(), first(away, "s:a")); !errors.Is(res.Fault, model.ErrNoAnswer) {
 		t.Errorf("without an answer of the broker: %+v", res)
 	}
 	if canary, _ := away.Counts(); canary.Units != 0 {
@@ -103,7 +103,7 @@ func TestTheHostAsksBothVersions(t *testing.T) {
 	old, next := &fake{digest: "old"}, &fake{digest: "new"}
 	var r host.Runner = NewCanary(old, next, 0.5)
 	r.(host.Spared).MakeSpare(context.Background())
-	if made, _ := r.(host.Spared).Spares(); made != 2 || r.Digest() != "old" {
+	if made := r.(host.Inspected).Inspect().SparesMade; made != 2 || r.Digest() != "old" {
 		t.Errorf("%d spares were made, digest %s", made, r.Digest())
 	}
 	r.(host.IdleCloser).CloseIdle(0)

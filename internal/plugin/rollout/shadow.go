@@ -86,7 +86,7 @@ func (s *Shadow) Rehearse(ctx context.Context) {
 // compare counts the messages of one repeated attempt. A shadow that fails to start counts as a different outcome; one that the broker did not answer
 // is not compared.
 func (s *Shadow) compare(r *rehearsal, res *host.Result) {
-	if res.Settlement.Verdict == model.VerdictRelease && !errors.Is(res.Fault, host.ErrNotStarted) {
+	if res.Settlement.Verdict == model.VerdictRelease && !errors.Is(res.Fault, model.ErrNotStarted) {
 		s.leaveOut(&r.unit)
 		return
 	}

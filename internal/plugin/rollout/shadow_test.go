@@ -33,7 +33,7 @@ func (f *fake) Run(_ context.Context, inv *host.Invocation) host.Result {
 func (f *fake) Digest() string              { return f.digest }
 func (f *fake) Close(context.Context) error { return nil }
 func (f *fake) MakeSpare(context.Context)   { f.spares++ }
-func (f *fake) Spares() (made, taken int64) { return int64(f.spares), 0 }
+func (f *fake) Inspect() host.Inspection    { return host.Inspection{SparesMade: int64(f.spares)} }
 func (f *fake) CloseIdle(int)               { f.spares = 0 }
 
 // senses is a handler that puts all that it learns from outside into an effect, and total beside it.

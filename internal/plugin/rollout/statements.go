@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // recordedStatement is an SQL statement of the real attempt, with its answer.
 type recordedStatement struct {
-	host.SQLStatement
-	result   *host.SQLResult
+	model.SQLStatement
+	result   *model.SQLResult
 	err      error
 	replayed bool
 }
@@ -20,19 +20,19 @@ type recordedStatement struct {
 // sqlRecorder runs statements in the real transaction and keeps their answers.
 type sqlRecorder struct {
 	*recording
-	live host.SQL
+	live model.SQL
 }
 
-// Query implements host.SQL.
-func (r sqlRecorder) Query(ctx context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+// Query implements model.SQL.
+func (r sqlRecorder) Query(ctx context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	result, err := r.live.Query(ctx, s)
 	if r.bytes.Add(statementSize(s, result)) <= maxRecorded {
-		r.statements = append(r.statements, &recordedStatement{SQLStatement: host.SQLStatement{Text: s.Text, Params: s.Params}, result: result, err: err})
+		r.statements = append(r.statements, &recordedStatement{SQLStatement: model.SQLStatement{Text: s.Text, Params: s.Params}, result: result, err: err})
 	}
 	return result, err
 }
 
-func statementSize(s *host.SQLStatement, result *host.SQLResult) int64 {
+func statementSize(s *model.SQLStatement, result *model.SQLResult) int64 {
 	const perValue = 24 // its slice header
 	size := len(s.Text)
 	for _, p := range s.Params {
@@ -49,8 +49,8 @@ func statementSize(s *host.SQLStatement, result *host.SQLResult) int64 {
 // sqlPlayer answers a shadow's statements from the record. A shadow never reaches the database.
 type sqlPlayer struct{ *recording }
 
-// Query implements host.SQL. It matches by text, and prefers a record with the same parameters.
-func (p sqlPlayer) Query(_ context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+// Query implements model.SQL. It matches by text, and prefers a record with the same parameters.
+func (p sqlPlayer) Query(_ context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	sameText := func(r *recordedStatement) bool { return !r.replayed && r.Text == s.Text }
 	i := slices.IndexFunc(p.statements, func(r *recordedStatement) bool { return sameText(r) && slices.EqualFunc(r.Params, s.Params, sameValue) })
 	if i < 0 {
@@ -64,6 +64,6 @@ func (p sqlPlayer) Query(_ context.Context, s *host.SQLStatement) (*host.SQLResu
 	return p.statements[i].result, p.statements[i].err
 }
 
-func sameValue(a, b host.SQLValue) bool {
+func sameValue(a, b model.SQLValue) bool {
 	return (a.Data == nil) == (b.Data == nil) && slices.Equal(a.Data, b.Data)
 }

@@ -17,9 +17,9 @@ import (
 // countingDatabase answers each statement with how many it has run.
 type countingDatabase struct{ ran int64 }
 
-func (d *countingDatabase) Query(context.Context, *host.SQLStatement) (*host.SQLResult, error) {
+func (d *countingDatabase) Query(context.Context, *model.SQLStatement) (*model.SQLResult, error) {
 	d.ran++
-	return &host.SQLResult{Count: d.ran}, nil
+	return &model.SQLResult{Count: d.ran}, nil
 }
 
 // querier runs the statements "TEXT PARAMETER" and sends on their counts.
@@ -27,7 +27,7 @@ func querier(statements ...string) *fake {
 	return &fake{handle: func(inv *host.Invocation) (s model.Settlement) {
 		for _, statement := range statements {
 			text, param, _ := strings.Cut(statement, " ")
-			result, err := inv.SQL.Query(context.Background(), &host.SQLStatement{Text: text, Params: []host.SQLValue{{Data: []byte(param)}}})
+			result, err := inv.SQL.Query(context.Background(), &model.SQLStatement{Text: text, Params: []model.SQLValue{{Data: []byte(param)}}})
 			if err != nil {
 				return breaks(inv)
 			}

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"parley/internal/text/usertext"
 )
 
 // A secret is encrypted to a public key (HPKE, RFC 9180) that hosts derive from secret_key and publish. So whoever sets one needs no key, and
@@ -35,7 +37,7 @@ func (k Keyring) With(text string) (Keyring, error) {
 	if len(text) < minKeyLength {
 		return nil, fmt.Errorf("has fewer than %d characters; make one with: openssl rand -hex 32", minKeyLength)
 	}
-	bare := strings.TrimRight(strings.TrimPrefix(text, "\ufeff"), "\r\n")
+	bare := strings.TrimRight(usertext.TrimMark(text), "\r\n")
 	var spellings []string
 	for _, ending := range lineEndings {
 		spellings = append(spellings, bare+ending)

@@ -18,7 +18,7 @@ type attempt struct {
 	opts      *Options
 	namespace string
 	messages  []Message
-	sql       host.SQL // nil without a database
+	sql       model.SQL // nil without a database
 	workflow  *workflow.Call
 
 	mu          sync.Mutex       // guards the fields below
@@ -105,7 +105,7 @@ func (a *attempt) check(e *model.Effect) error {
 	case a.ctx.Err() != nil && time.Since(asked) < slowReply:
 		a.failure = a.ctx.Err()
 	default:
-		a.failure = fmt.Errorf("%w: %w", host.ErrNoAnswer, err)
+		a.failure = fmt.Errorf("%w: %w", model.ErrNoAnswer, err)
 	}
 	return a.failure
 }

@@ -125,7 +125,7 @@ func TestOutagesAndShutdownsDoNotCount(t *testing.T) {
 		_ = m.Send("out", native.Outgoing{})
 		return nil
 	}).Run(t.Context(), inv)
-	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNoAnswer) {
+	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, model.ErrNoAnswer) {
 		t.Errorf("broker down: %+v", res)
 	}
 	ctx, shutDown := context.WithCancel(t.Context())
@@ -154,7 +154,7 @@ func TestStuckHandlersAreAbandonedUpToABound(t *testing.T) {
 				t.Fatalf("got %+v", s)
 			}
 		}
-		if res := r.Run(t.Context(), invocation("")); res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) {
+		if res := r.Run(t.Context(), invocation("")); res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, model.ErrNotStarted) {
 			t.Errorf("at the bound: %+v", res)
 		}
 		close(unstick)

@@ -60,7 +60,7 @@ func (r *Runner) fail(res *host.Result, a *attempt, err error, interrupted, time
 	asked, _ := err.(*handlerError)
 	crashed, _ := err.(*crash)
 	switch {
-	case errors.Is(a.failure, host.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler returned
+	case errors.Is(a.failure, model.ErrNoAnswer) && !interrupted: // not the message's fault, whatever the handler returned
 		res.Fault = a.failure
 	case errors.Is(a.failure, ErrEffectLimit):
 		rollback(model.ReasonEffectLimit, a.failure.Error())

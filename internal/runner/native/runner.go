@@ -90,7 +90,7 @@ func (r *Runner) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		return res
 	}
 	if r.abandoned.Load() >= maxAbandoned {
-		res.Fault = fmt.Errorf("%w: %d earlier attempts ignored their context and are still running", host.ErrNotStarted, maxAbandoned)
+		res.Fault = fmt.Errorf("%w: %d earlier attempts ignored their context and are still running", model.ErrNotStarted, maxAbandoned)
 		return res
 	}
 	start := time.Now()

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // wholeBodyTime is how long a response is withheld from a streaming handler, in case it completes. Most end sooner: they wake it only once,
@@ -21,7 +21,7 @@ const smallBuffer = 64 << 10
 // does not run into limits.http_time.
 type arrival struct {
 	mu      sync.Mutex
-	resp    host.HTTPResponse
+	resp    model.HTTPResponse
 	visible bool
 	changed chan<- struct{} // nil unless the handler streams
 
@@ -52,7 +52,7 @@ func (a *arrival) update(change func()) {
 }
 
 // current returns nil before the headers.
-func (a *arrival) current() *host.HTTPResponse {
+func (a *arrival) current() *model.HTTPResponse {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.visible {
@@ -100,7 +100,7 @@ func (a *arrival) mayExceedLimit(ctx context.Context) (streams bool) {
 }
 
 // dropConsumed waits until the handler has read some of the body, and removes that from resp.
-func (a *arrival) dropConsumed(ctx context.Context, resp *host.HTTPResponse, limit int) error {
+func (a *arrival) dropConsumed(ctx context.Context, resp *model.HTTPResponse, limit int) error {
 	a.update(func() { a.resp, a.visible = *resp, true })
 	var n int
 	a.awaitHandler(ctx, func() bool {
@@ -119,7 +119,7 @@ func (a *arrival) dropConsumed(ctx context.Context, resp *host.HTTPResponse, lim
 }
 
 // enlarge copies the body to an array with room for more, up to most bytes. The handler's goroutine may still be reading the old one.
-func (a *arrival) enlarge(ctx context.Context, resp *host.HTTPResponse, most int) error {
+func (a *arrival) enlarge(ctx context.Context, resp *model.HTTPResponse, most int) error {
 	size := min(max(2*(resp.Offset+len(resp.Body)), 512), most)
 	if a.memory != nil && size > max(a.held, smallBuffer) {
 		defer a.timer.pause()()
@@ -133,7 +133,7 @@ func (a *arrival) enlarge(ctx context.Context, resp *host.HTTPResponse, most int
 }
 
 // read appends body to resp until it ends, fails or has more than wholeLimit bytes. If only unread bytes count, it waits for the handler at limit instead.
-func (a *arrival) read(ctx context.Context, resp *host.HTTPResponse, body io.Reader, limit, wholeLimit int) (isTooLarge bool, err error) {
+func (a *arrival) read(ctx context.Context, resp *model.HTTPResponse, body io.Reader, limit, wholeLimit int) (isTooLarge bool, err error) {
 	a.update(func() { a.resp = *resp })
 	defer time.AfterFunc(wholeBodyTime, func() { a.update(func() { a.visible = true }) }).Stop()
 	for {

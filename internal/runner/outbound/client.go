@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/limittext"
 )
 
@@ -58,7 +58,7 @@ var unavailableStatuses = []int{
 }
 
 // unavailable reports whether the outcome of a call says that its destination is down or overloaded. c may be nil.
-func (c *Client) unavailable(resp *host.HTTPResponse, err error) bool {
+func (c *Client) unavailable(resp *model.HTTPResponse, err error) bool {
 	if err != nil {
 		return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrNoResponse)
 	}
@@ -67,7 +67,7 @@ func (c *Client) unavailable(resp *host.HTTPResponse, err error) bool {
 
 // send makes one call if its breakers admit it, and then sets called. It follows no redirect: the handler's client does, so that the new URL is
 // checked against the grants.
-func (c *Client) send(ctx context.Context, call *Call, req *host.HTTPRequest, rules *Rules, called *atomic.Bool) (*host.HTTPResponse, error) {
+func (c *Client) send(ctx context.Context, call *Call, req *model.HTTPRequest, rules *Rules, called *atomic.Bool) (*model.HTTPResponse, error) {
 	if c == nil {
 		return nil, fmt.Errorf("%w: this runner has no HTTP client", ErrDenied)
 	}
@@ -170,7 +170,7 @@ func failure(err error, connected, responding, timedOut bool, allowed time.Durat
 const truncatedBodyTime = time.Second
 
 // roundTrip returns the response also when reading its body fails.
-func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPRequest, rules *Rules) (*host.HTTPResponse, error) {
+func (c *Client) roundTrip(ctx context.Context, call *Call, req *model.HTTPRequest, rules *Rules) (*model.HTTPResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	got, err := c.pool.acquire(call.public).RoundTrip(wireRequest(ctx, call, req))
@@ -179,7 +179,7 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 		return nil, err
 	}
 	defer func() { _ = got.Body.Close() }()
-	resp := &host.HTTPResponse{Status: got.StatusCode, Header: got.Header}
+	resp := &model.HTTPResponse{Status: got.StatusCode, Header: got.Header}
 	if asksForGzip(req) {
 		resp.Encoded = gunzip(got)
 	}
@@ -217,7 +217,7 @@ func (c *Client) roundTrip(ctx context.Context, call *Call, req *host.HTTPReques
 	return resp, err
 }
 
-func wireRequest(ctx context.Context, call *Call, req *host.HTTPRequest) *http.Request {
+func wireRequest(ctx context.Context, call *Call, req *model.HTTPRequest) *http.Request {
 	wire := (&http.Request{Method: req.Method, URL: req.URL, Header: req.Header, ContentLength: int64(len(req.Body))}).WithContext(ctx)
 	switch {
 	case call.upload != nil:

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"sync"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // asksForGzip is the rule by which net/http would ask for it. That would discard the Content-Length, which Node's clients report.
-func asksForGzip(req *host.HTTPRequest) bool {
+func asksForGzip(req *model.HTTPRequest) bool {
 	return req.Header.Get("Accept-Encoding") == "" && req.Header.Get("Range") == "" && req.Method != http.MethodHead
 }
 
@@ -66,7 +66,7 @@ func (b *gzipBody) Close() error {
 
 // decompressed returns the body of got. Some servers send other encodings than gzip unasked, such as the one that an object was stored with.
 // It leaves the body alone if the request named an encoding or a range.
-func decompressed(req *host.HTTPRequest, got *http.Response, resp *host.HTTPResponse) (io.Reader, error) {
+func decompressed(req *model.HTTPRequest, got *http.Response, resp *model.HTTPResponse) (io.Reader, error) {
 	encoding := strings.ToLower(strings.Join(got.Header["Content-Encoding"], ","))
 	if encoding != "deflate" && encoding != "x-gzip" || req.Header.Get("Accept-Encoding") != "" || req.Header.Get("Range") != "" {
 		return got.Body, nil

@@ -56,4 +56,4 @@ func (bs *breakers) listOpen() []model.OpenBreakers {
 }
 
 // Usage returns how much the calls used of their limits. Call it after End.
-func (s *Session) Usage() host.Usage { return s.usage }
+func (s *Session) Usage() model.Usage { return s.usage }

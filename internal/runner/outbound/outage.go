@@ -41,7 +41,7 @@ type outages struct {
 }
 
 // observe records a call's outcome when the handler sees it. started is how many calls it has started by then.
-func (known *outages) observe(c *Call, resp *host.HTTPResponse, err error, unavailable, conflict bool, started int) {
+func (known *outages) observe(c *Call, resp *model.HTTPResponse, err error, unavailable, conflict bool, started int) {
 	if !unavailable && !conflict {
 		known.rejected = known.rejected || err != nil || resp.Status >= http.StatusBadRequest
 		known.list = slices.DeleteFunc(known.list, func(o outage) bool { return o.to == c.to && c.number > o.callsBefore })
@@ -89,8 +89,8 @@ func (known *outages) cause() (cause *outage, longest time.Duration) {
 }
 
 // describe tells the host what the outages mean for the attempt.
-func (known *outages) describe(cause *outage, b *breaker) *host.Outage {
-	described := &host.Outage{Partial: cause.partial}
+func (known *outages) describe(cause *outage, b *breaker) *model.Outage {
+	described := &model.Outage{Partial: cause.partial}
 	if b != nil {
 		described.Recovered = b.recovered.Load
 	}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
@@ -23,7 +23,7 @@ var hostOwned = map[string]bool{
 var nonASCII = regexp.MustCompile(`[^[:ascii:]]+`)
 
 // NewRequest checks the method and URL of a request. An empty method is GET. The error is an ErrInvalid.
-func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
+func NewRequest(method, rawURL string, body []byte) (*model.HTTPRequest, error) {
 	method = cmp.Or(method, http.MethodGet)
 	if !httpguts.ValidHeaderFieldName(method) || method == http.MethodConnect { // both are tokens
 		return nil, fmt.Errorf("%w: the method must be one word, such as POST, and not CONNECT", ErrInvalid)
@@ -39,11 +39,11 @@ func NewRequest(method, rawURL string, body []byte) (*host.HTTPRequest, error) {
 		return nil, fmt.Errorf("%w: the query has a space; percent-encode it", ErrInvalid)
 	}
 	u.RawQuery = nonASCII.ReplaceAllStringFunc(u.RawQuery, abi.EscapePath)
-	return &host.HTTPRequest{Method: method, URL: u, Header: http.Header{}, Body: body}, nil
+	return &model.HTTPRequest{Method: method, URL: u, Header: http.Header{}, Body: body}, nil
 }
 
 // AddHeader adds a header to req, unless the host owns it. The error is an ErrInvalid, and never repeats the value.
-func AddHeader(req *host.HTTPRequest, name, value string) error {
+func AddHeader(req *model.HTTPRequest, name, value string) error {
 	if !httpguts.ValidHeaderFieldName(name) {
 		return fmt.Errorf("%w: a header name is empty, or has a space, colon or control character", ErrInvalid)
 	}
@@ -57,7 +57,7 @@ func AddHeader(req *host.HTTPRequest, name, value string) error {
 	return nil
 }
 
-func requestSize(req *host.HTTPRequest) int {
+func requestSize(req *model.HTTPRequest) int {
 	n := len(req.URL.Host) + len(req.URL.Path) + len(req.URL.RawQuery) + len(req.Body)
 	for name, values := range req.Header {
 		for _, v := range values {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // route says how a call travels and which circuit breakers it passes.
@@ -37,7 +37,7 @@ func idOf(to Origin, fairKey, target string) breakerID {
 }
 
 // route returns the route of req. Errors: ErrInvalid, MissingGrantError.
-func (r *Rules) route(req *host.HTTPRequest, fairKey string) (route, error) {
+func (r *Rules) route(req *model.HTTPRequest, fairKey string) (route, error) {
 	to, err := OriginOf(req.URL)
 	if err != nil {
 		return route{}, fmt.Errorf("%w: %w", ErrInvalid, err)

@@ -18,6 +18,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/text/limittext"
 )
 
@@ -50,7 +51,7 @@ type Memory interface {
 }
 
 // Check returns an ErrInvalid or a MissingGrantError unless a grant covers req. Its address is checked only when it is dialled.
-func (r *Rules) Check(req *host.HTTPRequest) error {
+func (r *Rules) Check(req *model.HTTPRequest) error {
 	_, err := r.route(req, "")
 	return err
 }
@@ -68,7 +69,7 @@ type Session struct {
 
 	calls      []*Call
 	open       int
-	usage      host.Usage    // the fields about HTTP
+	usage      model.Usage   // the fields about HTTP
 	finished   chan struct{} // capacity 1: a call has finished, or a streaming one has received more
 	outages    outages
 	hadTimeout bool        // the next call may be the handler's own retry
@@ -80,11 +81,11 @@ type Session struct {
 type Call struct {
 	number int
 	route
-	span   host.HTTPCall
+	span   model.HTTPCall
 	cancel context.CancelCauseFunc // nil until it is launched
 	done   chan struct{}           // closed after resp, err and span are set
 
-	resp *host.HTTPResponse
+	resp *model.HTTPResponse
 	err  error
 
 	timer   callTimer
@@ -101,7 +102,7 @@ func NewSession(ctx context.Context, client *Client, rules *Rules, inv *host.Inv
 }
 
 // Start checks req, which it keeps, and starts the call. Errors: ErrInvalid, MissingGrantError, ErrTooLarge, StoppedError.
-func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
+func (s *Session) Start(req *model.HTTPRequest) (*Call, error) {
 	c, err := s.newCall(req, 0)
 	if err == nil {
 		err = s.launch(c, req)
@@ -114,7 +115,7 @@ func (s *Session) Start(req *host.HTTPRequest) (*Call, error) {
 }
 
 // newCall checks a request whose body will grow by so many bytes.
-func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) {
+func (s *Session) newCall(req *model.HTTPRequest, bodyToCome int) (*Call, error) {
 	via, err := s.rules.route(req, s.inv.FairKey)
 	switch limits := &s.rules.Limits; {
 	case err != nil:
@@ -131,7 +132,7 @@ func (s *Session) newCall(req *host.HTTPRequest, bodyToCome int) (*Call, error) 
 		via.message = maphash.String(breakerSeed, u.Messages[0].UID(s.inv.Queue))
 	}
 	c := &Call{number: len(s.calls) + 1, route: via, done: make(chan struct{})}
-	c.span = host.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
+	c.span = model.HTTPCall{Method: s.redact(req.Method), Scheme: c.to.Scheme, Host: s.redact(c.to.Host), Port: c.to.Port, Start: time.Now()}
 	if s.inv.TracePaths {
 		c.span.Path = s.redact(cmp.Or(req.URL.Path, "/"))
 	}
@@ -163,8 +164,8 @@ func (s *Session) add(c *Call) {
 }
 
 // launch begins to send a call, or has the interceptor answer it.
-func (s *Session) launch(c *Call, req *host.HTTPRequest) (err error) {
-	perform := host.HTTPTransport(func(ctx context.Context) (*host.HTTPResponse, error) {
+func (s *Session) launch(c *Call, req *model.HTTPRequest) (err error) {
+	perform := model.HTTPTransport(func(ctx context.Context) (*model.HTTPResponse, error) {
 		s.sent.Store(true)
 		return s.client.send(ctx, c, req, s.rules, &s.called)
 	})
@@ -183,7 +184,7 @@ func (s *Session) launch(c *Call, req *host.HTTPRequest) (err error) {
 var traceparentForm = regexp.MustCompile(`^00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
 // propagateTrace makes the call's span the parent of the server's. Without tracing, the context of the message passes through.
-func (s *Session) propagateTrace(req *host.HTTPRequest, span *host.HTTPCall) {
+func (s *Session) propagateTrace(req *model.HTTPRequest, span *model.HTTPCall) {
 	parent, properties := s.inv.Traceparent(), s.inv.Unit.Messages[0].Properties
 	if parts := strings.Split(parent, "-"); len(parts) == 4 {
 		if late, ok := s.inv.Trace.(host.LateSpanIDs); !ok || !late.AssignsSpanIDs() {
@@ -209,7 +210,7 @@ func sameTrace(a, b string) bool {
 	return len(a) > to && len(b) > to && a[from:to] == b[from:to]
 }
 
-func (s *Session) perform(ctx context.Context, c *Call, perform host.HTTPTransport) {
+func (s *Session) perform(ctx context.Context, c *Call, perform model.HTTPTransport) {
 	c.resp, c.err = perform(ctx)
 	if c.upload != nil && !s.sent.Load() { // a test's answer waits for the whole request, as a server's does
 		c.upload.proceed()
@@ -251,7 +252,7 @@ func (c *Call) Done() <-chan struct{} { return c.done }
 func (s *Session) Finished() <-chan struct{} { return s.finished }
 
 // Poll returns the outcome of c, or neither a response nor an error while it is in flight. An error names the destination.
-func (s *Session) Poll(c *Call) (*host.HTTPResponse, error) {
+func (s *Session) Poll(c *Call) (*model.HTTPResponse, error) {
 	c.waited = true
 	select {
 	case <-c.done:
@@ -269,7 +270,7 @@ func (s *Session) Poll(c *Call) (*host.HTTPResponse, error) {
 	return c.resp, nil
 }
 
-func (s *Session) observe(c *Call, resp *host.HTTPResponse, err error) {
+func (s *Session) observe(c *Call, resp *model.HTTPResponse, err error) {
 	unavailable := s.client.unavailable(resp, err)
 	conflict := !unavailable && s.rules.PostponeConflict && err == nil && resp.Status == http.StatusConflict
 	s.hadTimeout = s.hadTimeout || errors.As(err, &timeoutError{})
@@ -277,7 +278,7 @@ func (s *Session) observe(c *Call, resp *host.HTTPResponse, err error) {
 }
 
 // Wait returns the outcome of c once it has one.
-func (s *Session) Wait(c *Call) (*host.HTTPResponse, error) {
+func (s *Session) Wait(c *Call) (*model.HTTPResponse, error) {
 	c.arrival.tell(func() { c.arrival.wantedWhole = true })
 	<-c.done
 	return s.Poll(c)
@@ -306,7 +307,7 @@ func (s *Session) release(c *Call) {
 		s.Memory.Release(c.arrival.held)
 	}
 	s.usage.HTTPResponse = max(s.usage.HTTPResponse, c.arrival.rejectedSize)
-	c.arrival.update(func() { c.arrival.resp, c.arrival.changed = host.HTTPResponse{}, nil })
+	c.arrival.update(func() { c.arrival.resp, c.arrival.changed = model.HTTPResponse{}, nil })
 	if c.resp != nil {
 		s.usage.HTTPResponse = max(s.usage.HTTPResponse, len(c.resp.Body))
 	}
@@ -315,8 +316,8 @@ func (s *Session) release(c *Call) {
 }
 
 // End cancels the calls in flight and returns when they have ended. It returns all calls for tracing.
-func (s *Session) End() []host.HTTPCall {
-	spans := make([]host.HTTPCall, len(s.calls))
+func (s *Session) End() []model.HTTPCall {
+	spans := make([]model.HTTPCall, len(s.calls))
 	for i, c := range s.calls {
 		if !c.closed {
 			s.release(c)

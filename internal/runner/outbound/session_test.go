@@ -68,7 +68,7 @@ func (x *tester) start(s *Session, url string) (*Call, error) {
 	return s.Start(req)
 }
 
-func (x *tester) get(s *Session, url string) (*host.HTTPResponse, error) {
+func (x *tester) get(s *Session, url string) (*model.HTTPResponse, error) {
 	c, err := x.start(s, url)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // stallTime is how long a handler must have waited for a chunk before its giving up counts as an outage. A reader that is one chunk ahead
@@ -31,7 +31,7 @@ type reading struct {
 func (c *Call) Streams() bool { return c.streams }
 
 // received returns the response as far as it has arrived, or nil, and whether the call has ended.
-func (c *Call) received() (resp *host.HTTPResponse, ended bool) {
+func (c *Call) received() (resp *model.HTTPResponse, ended bool) {
 	select {
 	case <-c.done:
 		return c.resp, true
@@ -41,7 +41,7 @@ func (c *Call) received() (resp *host.HTTPResponse, ended bool) {
 }
 
 // Head returns the response of a call that streams once Next has reported its headers, and otherwise nil. Its body may be incomplete.
-func (c *Call) Head() *host.HTTPResponse {
+func (c *Call) Head() *model.HTTPResponse {
 	if !c.headersSeen {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (c *Call) Head() *host.HTTPResponse {
 }
 
 // Next is Poll, except that for a call that streams it also returns the incomplete response: once for its headers, and then while a chunk is unread.
-func (s *Session) Next(c *Call) (*host.HTTPResponse, error) {
+func (s *Session) Next(c *Call) (*model.HTTPResponse, error) {
 	if !c.streams {
 		return s.Poll(c)
 	}

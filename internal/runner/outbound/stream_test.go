@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 // serveChunks sends "first", and then what it receives from more. The body never ends.
@@ -81,12 +82,12 @@ func TestOnlyAStreamThatTheHandlerWaitsForIsAnOutage(t *testing.T) {
 func TestAReplayOfACancelledStreamHasItsChunksAndNoEnd(t *testing.T) {
 	url := serveChunks(t, nil)
 	x := newTester(t, Options{}, url)
-	var resp *host.HTTPResponse
+	var resp *model.HTTPResponse
 	var err error
 	for _, replays := range []bool{false, true} {
 		s := x.session()
-		s.inv.HTTP = func(_ *host.HTTPRequest, live host.HTTPTransport) (host.HTTPTransport, error) {
-			return func(ctx context.Context) (*host.HTTPResponse, error) {
+		s.inv.HTTP = func(_ *model.HTTPRequest, live model.HTTPTransport) (model.HTTPTransport, error) {
+			return func(ctx context.Context) (*model.HTTPResponse, error) {
 				if !replays {
 					resp, err = live(ctx)
 				}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // Only waiting tells a slow destination from a hung one. So a default timeout starts short, which finds an outage early, and grows with each try.
@@ -33,7 +33,7 @@ func (r *Rules) timeoutOfTry(n int) time.Duration {
 }
 
 // isRepeatable reports whether a second request has no further effect. One that is not gets the longest timeout as soon as it has a connection.
-func isRepeatable(req *host.HTTPRequest) bool {
+func isRepeatable(req *model.HTTPRequest) bool {
 	return req.Method != http.MethodPost && req.Method != http.MethodPatch || req.Header.Get("Idempotency-Key") != ""
 }
 

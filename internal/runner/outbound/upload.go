@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 const (
@@ -28,8 +28,8 @@ type upload struct {
 	length int64 // -1: unknown
 
 	// These belong to the handler's goroutine.
-	unsent   *host.HTTPRequest // nil once the call is launched
-	headSize int               // of the URL and headers
+	unsent   *model.HTTPRequest // nil once the call is launched
+	headSize int                // of the URL and headers
 	written  int64
 	blocked  bool // the last write found no room
 
@@ -43,7 +43,7 @@ type upload struct {
 }
 
 // Upload is Start for a request whose body follows through Write. length is that of the body, or -1 if it is unknown.
-func (s *Session) Upload(req *host.HTTPRequest, length int64) (*Call, error) {
+func (s *Session) Upload(req *model.HTTPRequest, length int64) (*Call, error) {
 	c, err := s.newCall(req, int(max(length, 0)))
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 func TestOnlyAStatedTimeLimitsATransferThatMakesProgress(t *testing.T) {
@@ -38,9 +38,9 @@ func TestAnInterceptorSeesTheStartOfAnUploadAndLetsItFinish(t *testing.T) {
 		x := newTester(t, Options{}, "https://api.test")
 		x.rules.anyRequest = true
 		s, seen := x.session(), 0
-		s.inv.HTTP = func(req *host.HTTPRequest, _ host.HTTPTransport) (host.HTTPTransport, error) {
+		s.inv.HTTP = func(req *model.HTTPRequest, _ model.HTTPTransport) (model.HTTPTransport, error) {
 			seen = len(req.Body)
-			return func(context.Context) (*host.HTTPResponse, error) { return &host.HTTPResponse{Status: 200}, nil }, nil
+			return func(context.Context) (*model.HTTPResponse, error) { return &model.HTTPResponse{Status: 200}, nil }, nil
 		}
 		req, _ := NewRequest("PUT", "https://api.test", nil)
 		c, err := s.Upload(req, -1)

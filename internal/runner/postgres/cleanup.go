@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -34,7 +35,7 @@ func newCleaner(d *Database) *cleaner {
 
 func (c *cleaner) run(ctx context.Context) {
 	trouble := c.newTroubleLog("the cleanup of the inbox")
-	for pause(ctx, min(c.opt.InboxRetention/4, time.Minute)) {
+	for sleep.For(ctx, min(c.opt.InboxRetention/4, time.Minute)) {
 		trouble.note(ctx, c.eachQueue(ctx, nextQueueSQL, false, c.clean))
 	}
 }

@@ -28,7 +28,7 @@ type Broker interface {
 	model.Receipts
 	host.EffectChecker
 	model.Peeker
-	// Queue is model.QueueAdmin.Queue.
+	// Queue returns the state of a queue.
 	Queue(ctx context.Context, name string) (broker.QueueInfo, error)
 	// ReportDatabase publishes the state of the receipts and the outbox.
 	ReportDatabase(ctx context.Context, r model.DatabaseReport) error
@@ -129,9 +129,9 @@ func (d *Database) Run(ctx context.Context) {
 }
 
 // Pool describes the connections of attempts. Maintenance has its own.
-func (d *Database) Pool() host.PoolInfo {
+func (d *Database) Pool() model.PoolInfo {
 	stat := d.attemptPool.Stat()
-	return host.PoolInfo{Database: d.opt.Name, Used: int(stat.AcquiredConns()), Idle: int(stat.IdleConns()), Max: d.shares.size, Waiting: d.shares.waiters()}
+	return model.PoolInfo{Database: d.opt.Name, Used: int(stat.AcquiredConns()), Idle: int(stat.IdleConns()), Max: d.shares.size, Waiting: d.shares.waiters()}
 }
 
 // Close closes all connections, including those of the inboxes. Run and all attempts must have ended.
@@ -185,17 +185,6 @@ func (d *Database) eachQueue(ctx context.Context, nextSQL string, which bool, do
 		}
 	}
 	return ctx.Err()
-}
-
-// pause waits for d, and reports whether ctx is still running.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // troubleLog logs when a repeated task starts failing, and when it recovers.

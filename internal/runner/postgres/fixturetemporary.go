@@ -12,6 +12,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"parley/internal/system/sleep"
 )
 
 // The name of a temporary schema or database has the time of its creation, and its comment that of the last heartbeat. A session's lock would be
@@ -101,7 +103,7 @@ func (k temporaryKind) dropAbandoned(ctx context.Context, conn *pgx.Conn) {
 // repeat calls do until t is closed.
 func (t *temporary) repeat(every time.Duration, do func(context.Context)) {
 	t.tasks.Go(func() {
-		for pause(t.life, every) {
+		for sleep.For(t.life, every) {
 			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 			do(ctx)
 			cancel()

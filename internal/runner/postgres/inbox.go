@@ -28,7 +28,7 @@ import (
 type InboxOptions struct {
 	Connections int           // the most that it takes of Options.MaxConnections, one per concurrent attempt; default host.DefaultMaxReaders
 	TimeLimit   time.Duration // of an attempt; default 30 s
-	Native      bool          // the handler is Go code, so a row of a result may exceed host.MaxSQLRow
+	Native      bool          // the handler is Go code, so a row of a result may exceed model.MaxSQLRow
 }
 
 // Inbox runs the attempts of one plugin in transactions that claim their messages. It implements host.Database.
@@ -52,7 +52,7 @@ func (d *Database) Inbox(opt InboxOptions) (*Inbox, error) {
 func (d *Database) openInbox(opt InboxOptions, scope fence.Scope) *Inbox {
 	in := &Inbox{db: d, share: d.shares.open(cmp.Or(max(opt.Connections, 0), host.DefaultMaxReaders)), timeLimit: cmp.Or(opt.TimeLimit, 30*time.Second)}
 	if !opt.Native {
-		in.maxRow = host.MaxSQLRow
+		in.maxRow = model.MaxSQLRow
 	}
 	in.forgetStatements()
 	d.scopes.add(in, scope)
@@ -169,7 +169,7 @@ func (in *Inbox) begin(attempt, ctx context.Context, tx *transaction, reader str
 		holds, applied, err := in.db.broker.GroupIsCurrent(ctx, tx.queue, reader, tx.unit.Group, tx.source, tx.earlier)
 		switch {
 		case err != nil && attempt.Err() == nil:
-			result.Fault = fmt.Errorf("%w: %w", host.ErrNoAnswer, err)
+			result.Fault = fmt.Errorf("%w: %w", model.ErrNoAnswer, err)
 			fallthrough
 		case err != nil || !holds:
 			result.Settlement.Verdict = model.VerdictRelease

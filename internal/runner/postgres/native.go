@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // Tx is the transaction of a native handler's attempt. It has the methods that sqlc and similar tools expect of pgx.
@@ -19,7 +19,7 @@ type Tx struct{ tx *transaction }
 var ErrNoTransaction = errors.New("the handler has no database: register it with the option parley.Database")
 
 // TxOf returns the transaction behind host.Invocation.SQL.
-func TxOf(sql host.SQL) Tx {
+func TxOf(sql model.SQL) Tx {
 	tx, _ := sql.(*transaction)
 	return Tx{tx}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -23,7 +24,7 @@ func (d *Database) runRelay(ctx context.Context) {
 	pass := relayPass{d: d, marked: false, relay: d.relay, trouble: d.newTroubleLog("the outbox relay")}
 	var inserts int64
 	var lastInsert, nextSearch time.Time
-	for pause(ctx, relayInterval) {
+	for sleep.For(ctx, relayInterval) {
 		start := time.Now()
 		if seen, err := d.outboxInserts(ctx); err == nil && seen != inserts {
 			inserts, lastInsert = seen, start
@@ -48,7 +49,7 @@ func (d *Database) outboxInserts(ctx context.Context) (count int64, err error) {
 // runRetries tries one batch of each queue's marked rows per interval, and more only while they are accepted.
 func (d *Database) runRetries(ctx context.Context) {
 	pass := relayPass{d: d, marked: true, relay: d.retry, trouble: d.newTroubleLog("retrying outbox rows")}
-	for pause(ctx, retryInterval) {
+	for sleep.For(ctx, retryInterval) {
 		for pass.run(ctx) {
 		}
 	}
@@ -85,7 +86,7 @@ func (p *relayPass) run(ctx context.Context) (again bool) {
 	p.resting = resting
 	p.trouble.note(ctx, err)
 	if err != nil && len(resting) == 0 { // the error is the database's, not one queue's
-		pause(ctx, retryInterval)
+		sleep.For(ctx, retryInterval)
 	}
 	return again
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/testkit/tier"
 )
 
@@ -15,7 +15,7 @@ func TestRowsBeyondTheFirstMiBOverflow(t *testing.T) {
 	r := newRig(t)
 	r.send("", "a")
 	tx, overflowed := r.receive(1).claim().tx, 0
-	statement := &host.SQLStatement{Text: "SELECT repeat('x', 600000) FROM generate_series(1, 10)", Overflow: func(_ context.Context, row [][]byte) error {
+	statement := &model.SQLStatement{Text: "SELECT repeat('x', 600000) FROM generate_series(1, 10)", Overflow: func(_ context.Context, row [][]byte) error {
 		if overflowed += len(row[0]); overflowed > 8*600_000 {
 			return errors.New("no room")
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 // A database belongs to one Redis at a time. Its hosts renew that claim, and stop using the database before another Redis can take over.
@@ -103,7 +104,7 @@ func (d *Database) awaitOwnership(ctx context.Context) error {
 		if answers >= ownerAnswers {
 			return errOtherRedis
 		}
-		if !pause(ctx, ownerRenewal/4) {
+		if !sleep.For(ctx, ownerRenewal/4) {
 			return errTakingOver
 		}
 	}
@@ -111,7 +112,7 @@ func (d *Database) awaitOwnership(ctx context.Context) error {
 
 func (d *Database) keepOwnership(ctx context.Context) {
 	trouble := d.newTroubleLog("claiming the database")
-	for pause(ctx, ownerRenewal) {
+	for sleep.For(ctx, ownerRenewal) {
 		_, err := d.attach(ctx)
 		trouble.note(ctx, err)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"parley/host"
+	"parley/internal/model"
 )
 
 // Errors of a handler's statements.
@@ -24,8 +24,8 @@ var (
 	ErrTransactionDone = errors.New("the attempt is over: run statements before the handler returns")
 	// ErrBusy is returned while another statement of the attempt is running or has open rows.
 	ErrBusy = errors.New("the transaction is busy: run one statement at a time, and close its rows first")
-	// ErrResultTooLarge ends an attempt whose result exceeds host.MaxSQLResult. The errors of the other limits on a result wrap it.
-	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", host.MaxSQLResult>>20)
+	// ErrResultTooLarge ends an attempt whose result exceeds model.SQLPageBytes. The errors of the other limits on a result wrap it.
+	ErrResultTooLarge = fmt.Errorf("the result of a statement exceeds %d MiB: add a LIMIT, or select fewer columns", model.SQLPageBytes>>20)
 )
 
 var errStatementCancelled = errors.New("a running statement was cancelled, which ends the transaction: allow it more time, and wait for it before the handler returns")
@@ -48,7 +48,7 @@ func (tx *transaction) acquire(text string) (*pgx.Conn, error) {
 	case tx.inUse:
 		return nil, ErrBusy
 	}
-	if err := host.CheckSQL(text); err != nil {
+	if err := model.CheckSQL(text); err != nil {
 		tx.fatal = err
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (tx *transaction) release(ctx context.Context, text string, span int, start
 		return
 	}
 	tx.inUse, tx.anyFailed = false, tx.anyFailed || err != nil
-	call := host.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now(), Span: span}
+	call := model.SQLCall{Database: tx.inbox.db.opt.Name, Text: text[:min(len(text), maxTracedText)], Start: start, End: time.Now(), Span: span}
 	_, fromServer := errors.AsType[*pgconn.PgError](err)
 	if fromServer || err != nil && tx.pooled.Conn().IsClosed() { // other errors are the handler's own, such as a failed Scan
 		if call.State = sqlState(err); call.State != stateInFailedTransaction {
@@ -84,8 +84,8 @@ func (tx *transaction) release(ctx context.Context, text string, span int, start
 	tx.statements.add(call)
 }
 
-// Query implements host.SQL.
-func (tx *transaction) Query(ctx context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+// Query implements model.SQL.
+func (tx *transaction) Query(ctx context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	conn, err := tx.acquire(s.Text)
 	if err != nil {
 		return nil, err
@@ -106,15 +106,15 @@ func handlerError(err error) error {
 		return err
 	}
 	if failure, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return &host.SQLError{State: failure.Code, Text: failure.Message}
+		return &model.SQLError{State: failure.Code, Text: failure.Message}
 	}
-	return &host.SQLError{State: stateNoConnection, Text: "the connection to the database was lost"}
+	return &model.SQLError{State: stateNoConnection, Text: "the connection to the database was lost"}
 }
 
 // query uses the extended protocol, which takes only one statement and keeps the parameters apart from it.
-func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQLResult, error) {
+func query(ctx context.Context, conn *pgx.Conn, s *model.SQLStatement) (*model.SQLResult, error) {
 	described, err := prepareForHandler(ctx, conn, s.Text)
-	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v host.SQLValue) bool { return v.Raw || v.Variants != nil }) {
+	if described == nil && err == nil && slices.ContainsFunc(s.Params, func(v model.SQLValue) bool { return v.Raw || v.Variants != nil }) {
 		described, err = conn.PgConn().Prepare(ctx, "", s.Text, nil) // for the types of the parameters
 	}
 	if err != nil {
@@ -133,7 +133,7 @@ func query(ctx context.Context, conn *pgx.Conn, s *host.SQLStatement) (*host.SQL
 }
 
 // textFor returns the text of v for a parameter of that type.
-func textFor(oid uint32, v host.SQLValue) []byte {
+func textFor(oid uint32, v model.SQLValue) []byte {
 	if variant, ok := v.Variants[oid]; ok {
 		return variant
 	}
@@ -149,10 +149,10 @@ const valueOverhead = 8
 // overflowFrom is the size of a result from which its rows go to SQLStatement.Overflow. A shadow repeats no attempt with more.
 const overflowFrom = 1 << 20
 
-func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, rows *pgconn.ResultReader) (*host.SQLResult, error) {
-	result, size := &host.SQLResult{}, 0
+func readResult(ctx context.Context, s *model.SQLStatement, conn *pgconn.PgConn, rows *pgconn.ResultReader) (*model.SQLResult, error) {
+	result, size := &model.SQLResult{}, 0
 	for _, field := range rows.FieldDescriptions() {
-		result.Columns = append(result.Columns, host.SQLColumn{Name: field.Name, Type: field.DataTypeOID})
+		result.Columns = append(result.Columns, model.SQLColumn{Name: field.Name, Type: field.DataTypeOID})
 	}
 	var excess error
 	for excess == nil && rows.NextRow() {
@@ -165,7 +165,7 @@ func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, 
 			row[i], size = bytes.Clone(value), size+len(value)+valueOverhead
 		}
 		result.Rows, size = append(result.Rows, row), size+valueOverhead
-		if s.Overflow == nil && size > host.MaxSQLResult {
+		if s.Overflow == nil && size > model.SQLPageBytes {
 			excess = ErrResultTooLarge
 		}
 	}
@@ -174,7 +174,7 @@ func readResult(ctx context.Context, s *host.SQLStatement, conn *pgconn.PgConn, 
 	}
 	tag, err := rows.Close()
 	if row, isHuge := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); isHuge {
-		excess = fmt.Errorf("a row has %d bytes, and may have %d MiB: select fewer columns, or a substring", row.ActualBodyLen, host.MaxSQLRow>>20)
+		excess = fmt.Errorf("a row has %d bytes, and may have %d MiB: select fewer columns, or a substring", row.ActualBodyLen, model.MaxSQLRow>>20)
 	}
 	if excess != nil {
 		_ = conn.Close(context.Background())

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // fenceCheckInterval is how soon a host notices that Redis has changed. The scripts notice it at once.
@@ -22,7 +23,7 @@ func (d *Database) owedRecovery(ctx context.Context) (model.Recovery, error) {
 
 // watchFence needs no connection to the database, so new queues are registered during its outages too.
 func (d *Database) watchFence(ctx context.Context) {
-	for running := true; running; running = pause(ctx, fenceCheckInterval) {
+	for running := true; running; running = sleep.For(ctx, fenceCheckInterval) {
 		if recovery, _ := d.owedRecovery(ctx); recovery != nil { // the sweeps report errors
 			d.hurrySweep()
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/internal/system/sleep"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
 )
@@ -44,7 +45,7 @@ func BenchmarkIdleRelayBesideAnOpenTransaction(b *testing.B) {
 	r.sql(badRows + "; DELETE FROM parley.outbox")
 	stop, start := r.run(), time.Now()
 	for b.Loop() {
-		pause(b.Context(), time.Second)
+		sleep.For(b.Context(), time.Second)
 	}
 	stop()
 	elapsed := time.Since(start)

@@ -151,13 +151,13 @@ func (d *delivery) claim() *delivery {
 	return d
 }
 
-func (d *delivery) query(text string, params ...string) (*host.SQLResult, error) {
+func (d *delivery) query(text string, params ...string) (*model.SQLResult, error) {
 	if d.tx == nil {
 		d.Fatalf("the handler may not run: %+v", d.result.Settlement)
 	}
-	s := &host.SQLStatement{Text: text}
+	s := &model.SQLStatement{Text: text}
 	for _, p := range params {
-		s.Params = append(s.Params, host.SQLValue{Data: []byte(p)})
+		s.Params = append(s.Params, model.SQLValue{Data: []byte(p)})
 	}
 	return d.tx.Query(d.Context(), s)
 }

@@ -35,9 +35,9 @@ func OpenScratch(ctx context.Context, url string) (*Scratch, error) {
 	return s, nil
 }
 
-// Query implements host.SQL.
-func (s *Scratch) Query(ctx context.Context, statement *host.SQLStatement) (*host.SQLResult, error) {
-	if err := host.CheckSQL(statement.Text); err != nil {
+// Query implements model.SQL.
+func (s *Scratch) Query(ctx context.Context, statement *model.SQLStatement) (*model.SQLResult, error) {
+	if err := model.CheckSQL(statement.Text); err != nil {
 		return nil, err
 	}
 	result, err := query(ctx, s.conn, statement)

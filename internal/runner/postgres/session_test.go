@@ -9,7 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/redistest"
@@ -207,7 +206,7 @@ func TestAStoppedStatementIsTracedAsCancelled(t *testing.T) {
 	d := r.receive(1).claim()
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	_, err := d.tx.Query(ctx, &host.SQLStatement{Text: "SELECT pg_sleep(50)", Span: 3})
+	_, err := d.tx.Query(ctx, &model.SQLStatement{Text: "SELECT pg_sleep(50)", Span: 3})
 	if d.end(model.Settlement{Verdict: model.VerdictRollback}); err == nil || d.result.Statements[0].State != "57014" || d.result.Statements[0].Span != 3 {
 		t.Errorf("got %v and %+v", err, d.result.Statements)
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/testkit/pgtest"
 	"parley/internal/testkit/tier"
@@ -106,7 +105,7 @@ func TestAnOutagePostponesAndHidesTheAddress(t *testing.T) {
 	owner := pgtest.Shared(t).URL("postgres", "postgres")
 	pgtest.Exec(t, owner, "ALTER ROLE "+r.pg.Name+" CONNECTION LIMIT 0; SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = '"+r.pg.Name+"'")
 	_, err := d.query("SELECT 1")
-	if _, forHandler := errors.AsType[*host.SQLError](err); !forHandler || strings.Contains(err.Error(), "127.0.0.1") {
+	if _, forHandler := errors.AsType[*model.SQLError](err); !forHandler || strings.Contains(err.Error(), "127.0.0.1") {
 		t.Errorf("the handler got %v", err)
 	}
 	d.end(model.Settlement{Verdict: model.VerdictRollback, FailReason: model.ReasonHandlerError}).wantVerdict(model.VerdictPostpone, "").die()

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -68,7 +69,7 @@ func (s *sweeper) run(ctx context.Context) {
 		case <-tick.C:
 			hurried = false
 		case <-s.hurry:
-			hurried = pause(ctx, sweepDelay)
+			hurried = sleep.For(ctx, sweepDelay)
 		case <-ctx.Done():
 			return
 		}

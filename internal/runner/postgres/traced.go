@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 // What is kept of an attempt's statements for its trace.
@@ -15,17 +16,17 @@ const (
 
 // statementMeter is a host.AttemptSpan that measures the statements which the attempt's result will lack.
 type statementMeter interface {
-	MeasureOmitted(*host.SQLCall)
+	MeasureOmitted(*model.SQLCall)
 }
 
 // tracedStatements keeps the failed and the slowest statements of an attempt, in their order.
 type tracedStatements struct {
 	meter   statementMeter // may be nil
-	kept    []host.SQLCall
+	kept    []model.SQLCall
 	omitted int
 }
 
-func (t *tracedStatements) add(call host.SQLCall) {
+func (t *tracedStatements) add(call model.SQLCall) {
 	if t.kept = append(t.kept, call); len(t.kept) <= maxTracedStatements {
 		return
 	}

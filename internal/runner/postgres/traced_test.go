@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 func TestATraceKeepsTheSlowAndTheFailedStatement(t *testing.T) {
@@ -14,7 +15,7 @@ func TestATraceKeepsTheSlowAndTheFailedStatement(t *testing.T) {
 		var traced tracedStatements
 		run := func(times int, text, state string, took time.Duration) {
 			for range times {
-				traced.add(host.SQLCall{Text: text, State: state, End: time.Time{}.Add(took), Span: 2})
+				traced.add(model.SQLCall{Text: text, State: state, End: time.Time{}.Add(took), Span: 2})
 			}
 		}
 		run(300, "usual", stateOfMost, time.Millisecond)
@@ -24,7 +25,7 @@ func TestATraceKeepsTheSlowAndTheFailedStatement(t *testing.T) {
 		run(300, "usual", stateInFailedTransaction, time.Millisecond)
 		res := host.Result{Telemetry: &host.GuestTelemetry{SpanPositions: []int32{0, 0, 1}}}
 		traced.report(&res)
-		kept := slices.DeleteFunc(res.Statements, func(c host.SQLCall) bool { return c.Text == "usual" })
+		kept := slices.DeleteFunc(res.Statements, func(c model.SQLCall) bool { return c.Text == "usual" })
 		if len(kept) != 2 || kept[0].Text != "slow" || kept[0].Span != 1 || res.OmittedStatements != 902-maxTracedStatements {
 			t.Errorf("among %q: kept %+v, and omitted %d", stateOfMost, kept, res.OmittedStatements)
 		}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/host"
 	"parley/internal/model"
 	"parley/internal/testkit/tier"
 	"parley/sdk"
@@ -92,7 +91,7 @@ func TestAPluginsParametersAreThoseOfANativeHandler(t *testing.T) {
 
 func (d *delivery) runForFake(s sdk.SQLStatement) (*sdk.SQLResult, error) {
 	p := s.Params[0]
-	result, err := d.tx.Query(d.Context(), &host.SQLStatement{Text: s.Text, Params: []host.SQLValue{{Data: p.Data, Raw: p.IsBytes, Variants: p.Variants}}})
+	result, err := d.tx.Query(d.Context(), &model.SQLStatement{Text: s.Text, Params: []model.SQLValue{{Data: p.Data, Raw: p.IsBytes, Variants: p.Variants}}})
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/idna"
 
 	"parley/broker"
-	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -38,7 +38,7 @@ func (p *Pusher) destination(m *broker.Message) string {
 }
 
 // requestTo returns a POST to a URL that a customer typed. Like a browser, it accepts international domain names and spaces in the query.
-func requestTo(destination string, body []byte) (*host.HTTPRequest, error) {
+func requestTo(destination string, body []byte) (*model.HTTPRequest, error) {
 	if len(destination) > maxURL {
 		return nil, fmt.Errorf("the URL has %d bytes, more than %d", len(destination), maxURL)
 	}
@@ -60,7 +60,7 @@ func requestTo(destination string, body []byte) (*host.HTTPRequest, error) {
 }
 
 // newRequestFor returns a POST of m to the plugin's URL, or to its own.
-func (p *Pusher) newRequestFor(m *broker.Message) (*host.HTTPRequest, error) {
+func (p *Pusher) newRequestFor(m *broker.Message) (*model.HTTPRequest, error) {
 	property := p.options.URLProperty
 	if property == "" {
 		return p.newRequest(m.Body)

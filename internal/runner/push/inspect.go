@@ -8,6 +8,6 @@ import (
 // Inspect implements host.Inspected. Time is the only limit that a push plugin can set.
 func (p *Pusher) Inspect() host.Inspection {
 	state := p.options.Client.Inspect(&p.rules, p.redact)
-	state.Limits = model.AttemptLimits{HTTPTime: p.rules.Limits.Time}
+	state.CallsOut, state.Limits = true, model.AttemptLimits{HTTPTime: p.rules.Limits.Time}
 	return state
 }

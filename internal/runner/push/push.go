@@ -51,10 +51,7 @@ type Pusher struct {
 	rules   outbound.Rules
 }
 
-var (
-	_ host.Runner = (*Pusher)(nil)
-	_ host.Caller = (*Pusher)(nil)
-)
+var _ host.Runner = (*Pusher)(nil)
 
 // keptResponse is how much of a response is read. Reading a short one to its end lets the connection be reused.
 const keptResponse = 16 << 10
@@ -97,7 +94,7 @@ func (p *Pusher) checkMessageURLs() error {
 			return err
 		}
 	}
-	return p.authenticate(&host.HTTPRequest{Header: http.Header{}}, "", "", time.Time{})
+	return p.authenticate(&model.HTTPRequest{Header: http.Header{}}, "", "", time.Time{})
 }
 
 type noSecrets struct{}
@@ -114,7 +111,7 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 		return res
 	}
 	if err != nil { // a reloaded secret is unusable, which is no fault of the message
-		res.Fault = fmt.Errorf("%w: %w", host.ErrNotStarted, err)
+		res.Fault = fmt.Errorf("%w: %w", model.ErrNotStarted, err)
 		return res
 	}
 	// Closing the connection would not stop most destinations, and only the response says that one has finished with a cancelled job.
@@ -122,7 +119,7 @@ func (p *Pusher) Run(ctx context.Context, inv *host.Invocation) (res host.Result
 	defer stop()
 	start := time.Now()
 	session := outbound.NewSession(ctx, p.options.Client, p.rulesFor(inv), inv, p.redact)
-	var resp *host.HTTPResponse
+	var resp *model.HTTPResponse
 	call, err := session.Start(req)
 	if err == nil {
 		resp, err = session.Wait(call)
@@ -152,7 +149,7 @@ func deadLetter(s *model.Settlement, reason, description string) {
 func (p *Pusher) redact(text string) string { return p.options.Secrets.Redact(text, false) }
 
 // fail makes s a rollback that keeps the error, or the status and the start of the response.
-func (p *Pusher) fail(s *model.Settlement, req *host.HTTPRequest, resp *host.HTTPResponse, err error) {
+func (p *Pusher) fail(s *model.Settlement, req *model.HTTPRequest, resp *model.HTTPResponse, err error) {
 	s.Verdict, s.FailReason, s.Pause = model.VerdictRollback, model.ReasonHandlerError, -1
 	if errors.Is(err, outbound.ErrDenied) {
 		s.FailReason = model.ReasonCapabilityDenied
@@ -175,9 +172,6 @@ func (p *Pusher) Digest() string {
 	sum := sha256.Sum256([]byte("push " + cmp.Or(p.options.URLProperty, p.origin.String())))
 	return hex.EncodeToString(sum[:])
 }
-
-// CallsOut implements host.Caller.
-func (*Pusher) CallsOut() bool { return true }
 
 // Close implements host.Runner. The client belongs to the caller.
 func (*Pusher) Close(context.Context) error { return nil }

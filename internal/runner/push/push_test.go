@@ -142,7 +142,7 @@ func TestShutdownAndABrokenSecretCountNothing(t *testing.T) {
 	}
 	secrets.Replace(map[string]string{"TOKEN": token, "OLD": "not base64!"})
 	res := p.Run(t.Context(), invocation(broker.Message{}))
-	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, host.ErrNotStarted) || !strings.Contains(res.Fault.Error(), "OLD must be base64") {
+	if res.Settlement.Verdict != model.VerdictRelease || !errors.Is(res.Fault, model.ErrNotStarted) || !strings.Contains(res.Fault.Error(), "OLD must be base64") {
 		t.Errorf("with a broken secret: %+v", res)
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"parley/broker"
 	"parley/host"
+	"parley/internal/model"
 	"parley/internal/runner/outbound"
 )
 
@@ -24,7 +25,7 @@ import (
 const keyLabel = "parley.push"
 
 // request makes the request for the message of inv.
-func (p *Pusher) request(inv *host.Invocation) (*host.HTTPRequest, error) {
+func (p *Pusher) request(inv *host.Invocation) (*model.HTTPRequest, error) {
 	if len(inv.Unit.Messages) != 1 {
 		return nil, errors.New("a push plugin takes one message at a time: set top to 1")
 	}
@@ -42,7 +43,7 @@ func (p *Pusher) request(inv *host.Invocation) (*host.HTTPRequest, error) {
 }
 
 // newRequest returns a POST to the URL, with the current values of its secrets.
-func (p *Pusher) newRequest(body []byte) (*host.HTTPRequest, error) {
+func (p *Pusher) newRequest(body []byte) (*model.HTTPRequest, error) {
 	target, err := p.expand(p.options.URL, escapeParameterValue)
 	if err != nil {
 		return nil, err
@@ -119,7 +120,7 @@ func SecretsIn(value string) (names []string) {
 }
 
 // authenticate adds the configured headers and the Standard Webhooks signature.
-func (p *Pusher) authenticate(req *host.HTTPRequest, destination, id string, now time.Time) error {
+func (p *Pusher) authenticate(req *model.HTTPRequest, destination, id string, now time.Time) error {
 	for name, value := range p.options.Headers {
 		value, err := p.expand(value, func(_, secret string) string { return secret })
 		req.Header.Del(name)

@@ -15,6 +15,7 @@ import (
 
 	"parley/broker"
 	"parley/internal/server/httpapi/internal/jsonlimit"
+	"parley/internal/text/usertext"
 )
 
 // format says how a route's body is decoded, and so what memory that takes.
@@ -139,7 +140,7 @@ func (c *call) checkBody() error {
 	case !c.route.takesBody() && !slices.Contains(emptyBodies, string(bytes.TrimSpace(c.body))):
 		return errUnusedBody
 	case c.route.format == formatJSON:
-		if c.body = bytes.TrimSpace(withoutBOM(c.body)); len(c.body) == 0 || string(c.body) == "null" {
+		if c.body = bytes.TrimSpace(usertext.TrimMark(c.body)); len(c.body) == 0 || string(c.body) == "null" {
 			c.body = nil
 			return nil
 		}
@@ -147,9 +148,6 @@ func (c *call) checkBody() error {
 	}
 	return nil
 }
-
-// withoutBOM drops the byte order mark that Windows tools put before JSON.
-func withoutBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
 // checkJSON is jsonlimit.Check for a part of the request, with the status for a syntax error.
 func checkJSON(part string, text []byte, status int) error {

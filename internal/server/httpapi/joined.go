@@ -12,6 +12,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/text/usertext"
 )
 
 const maxJoined = 100
@@ -51,7 +52,7 @@ func (h *Handler) sendJoined(ctx context.Context, c *call, _ *none) (joinedAnswe
 	if c.r.Header.Get("Idempotency-Key") != "" {
 		return joinedAnswers{}, invalid("an Idempotency-Key belongs in the headers of each item, not in those of the whole request")
 	}
-	text := withoutBOM(c.body)
+	text := usertext.TrimMark(c.body)
 	if err := checkJSON("the body", text, http.StatusUnprocessableEntity); err != nil {
 		return joinedAnswers{}, err
 	}

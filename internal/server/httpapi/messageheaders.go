@@ -15,6 +15,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/server/httpapi/internal/jsonlimit"
+	"parley/internal/text/timestamp"
 	timestamps "parley/internal/text/timestamp"
 )
 
@@ -39,7 +40,7 @@ func text(field func(*api.Outgoing) *string) func(*api.Outgoing, string) error {
 
 func duration(field func(*api.Outgoing) *time.Duration) func(*api.Outgoing, string) error {
 	return func(m *api.Outgoing, value string) (err error) {
-		*field(m), err = api.ParseDuration(value)
+		*field(m), err = timestamp.ParseDuration(value)
 		return err
 	}
 }

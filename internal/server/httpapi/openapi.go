@@ -35,7 +35,7 @@ var tags = []*huma.Tag{
 
 func humaConfig() huma.Config {
 	schemas := huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
-	schemas.RegisterTypeAlias(reflect.TypeFor[api.Time](), reflect.TypeFor[timestamp]())
+	schemas.RegisterTypeAlias(reflect.TypeFor[api.Time](), reflect.TypeFor[timestampSchema]())
 	schemas.RegisterTypeAlias(reflect.TypeFor[api.Event](), reflect.TypeFor[event]())
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
@@ -61,21 +61,21 @@ var jsonFormat = huma.Format{
 	Unmarshal: json.Unmarshal,
 }
 
-// timestamp documents api.Time.
-type timestamp struct{}
+// timestampSchema documents api.Time.
+type timestampSchema struct{}
 
 // Schema implements huma.SchemaProvider.
-func (timestamp) Schema(huma.Registry) *huma.Schema {
+func (timestampSchema) Schema(huma.Registry) *huma.Schema {
 	return &huma.Schema{Type: huma.TypeString, Format: "date-time", Nullable: true}
 }
 
 // event documents api.Event, whose further fields depend on its type.
 type event struct {
-	_     struct{}  `additionalProperties:"true"`
-	Type  string    `json:"type"`
-	Queue string    `json:"queue,omitempty"`
-	Time  timestamp `json:"time"`
-	ID    string    `json:"id"`
+	_     struct{}        `additionalProperties:"true"`
+	Type  string          `json:"type"`
+	Queue string          `json:"queue,omitempty"`
+	Time  timestampSchema `json:"time"`
+	ID    string          `json:"id"`
 }
 
 var (

@@ -20,7 +20,7 @@ import (
 func (x *rig) failOnce(queue, id string) {
 	r := activity.Start(activity.Options{Store: inclient.Store(x.client).Activity(), Storage: activity.DefaultStorage, Redact: strings.Clone, Log: slog.Default()})
 	p, inv := r.Plugin("p", queue), &host.Invocation{Queue: queue, Attempt: 1, Unit: &model.Unit{Messages: []broker.Message{{MessageID: id}}}}
-	p.Logged(inv, host.LogLine{Stream: "log", Text: id})
+	p.Logged(inv, model.LogLine{Stream: "log", Text: id})
 	p.Ended(inv, &host.Result{Settlement: model.Settlement{Verdict: model.VerdictRollback, FailReason: "Bad"}})
 	r.Close(x.t.Context())
 }

@@ -14,6 +14,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/server/httpapi/internal/param"
+	"parley/internal/text/usertext"
 )
 
 const (
@@ -191,7 +192,7 @@ func (h *Handler) startAndSignalJob(ctx context.Context, c *call, _ *none) (api.
 		return api.Job{}, err
 	}
 	var request map[startAndSignalField]bodyPart
-	if body := withoutBOM(c.body); len(body) > 0 && json.Unmarshal(body, &request) != nil {
+	if body := usertext.TrimMark(c.body); len(body) > 0 && json.Unmarshal(body, &request) != nil {
 		return api.Job{}, invalid(`the body must be one JSON object such as {"input": {"cart": 7}, "value": "lamp"}; both fields are optional`)
 	}
 	m.MessageID, m.Body, m.ContentType = c.param("job_id"), request["input"], ""

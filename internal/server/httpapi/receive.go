@@ -119,9 +119,9 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 	defer cancel()
 	worker := c.worker(in.OnePerGroup)
 	worker.waits(ctx, wait)
-	messages, err := h.admin.Receive(worker.polling(poll), api.ReceiveRequest{
+	messages, err := h.admin.Receive(worker.acting(poll), api.ReceiveRequest{
 		Path: c.entity(), Max: in.Max, Wait: wait, Session: in.Session, NextSession: in.NextSession, Conversation: strings.ToLower(in.Conversation), Group: in.Group,
-		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup, Prefetch: in.Prefetch,
+		SequenceNumbers: in.SequenceNumbers, OnePerGroup: in.OnePerGroup, Prefetch: in.Prefetch, Process: worker.process,
 	})
 	worker.polled(ctx, len(messages), err)
 	switch {

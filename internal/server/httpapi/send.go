@@ -15,6 +15,8 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/server/httpapi/internal/cloudevent"
+	"parley/internal/text/timestamp"
+	"parley/internal/text/usertext"
 )
 
 var anyBody = map[string]*huma.Schema{"application/octet-stream": binarySchema, "*/*": {}}
@@ -82,7 +84,7 @@ func (h *Handler) send(ctx context.Context, c *call, _ *none) (api.Receipt, erro
 }
 
 func (h *Handler) sendBatch(ctx context.Context, c *call, _ *none) (api.Sent, error) {
-	batch, err := splitBatch(withoutBOM(c.body))
+	batch, err := splitBatch(usertext.TrimMark(c.body))
 	if err != nil {
 		return api.Sent{}, err
 	}
@@ -190,7 +192,7 @@ func (c *call) sendOptions(opt api.SendOptions) (api.SendOptions, error) {
 	}
 	opt.IdempotencyWindow = c.h.options.IdempotencyWindow
 	if windows := c.r.Header[windowHeader.Name]; windows != nil {
-		window, err := api.ParseDuration(windows[0])
+		window, err := timestamp.ParseDuration(windows[0])
 		if err != nil || window < time.Second || len(windows) > 1 || opt.IdempotencyKey == "" {
 			return opt, invalid("send one %s of at least 1s, such as 5m, and only with an Idempotency-Key", windowHeader.Name)
 		}

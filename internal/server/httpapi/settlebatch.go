@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/internal/model/workernote"
+	"parley/internal/text/timestamp"
 )
 
 const (
@@ -128,7 +129,7 @@ func (s *settlementInput) settlement() (api.Settlement, error) {
 	}
 	settlement := api.Settlement{Action: api.Action(s.Action), Description: s.Description, Reason: s.Reason, Cause: s.Cause}
 	if s.Delay != nil {
-		delay, err := api.ParseDuration(*s.Delay)
+		delay, err := timestamp.ParseDuration(*s.Delay)
 		if err != nil {
 			return api.Settlement{}, invalid("delay %v", err)
 		}

@@ -58,7 +58,7 @@ func (h taskRoutes) poll(ctx context.Context, c *call, in *tasksInput) (taskList
 	defer cancel()
 	worker := c.worker(true)
 	worker.waits(ctx, wait)
-	tasks, now, err := h.tasks.Receive(worker.polling(poll), c.entity(), in.Max, in.Parallel, wait)
+	tasks, now, err := h.tasks.Receive(worker.acting(poll), c.entity(), worker.process, in.Max, in.Parallel, wait)
 	worker.polled(ctx, len(tasks), err)
 	release := func() {
 		for i := range tasks {

@@ -61,11 +61,6 @@ func (w worker) acting(ctx context.Context) context.Context {
 	return broker.WithActor(ctx, w.name+" ("+broker.Actor(ctx)+")")
 }
 
-// polling returns the context for the worker's receive.
-func (w worker) polling(ctx context.Context) context.Context {
-	return workernote.ForProcess(w.acting(ctx), w.process)
-}
-
 // waits lists the worker during a long poll. Without a wait, polled is soon enough, and knows that the queue exists.
 func (w *worker) waits(ctx context.Context, wait time.Duration) {
 	if w.hasWaited = wait > 0; w.hasWaited {

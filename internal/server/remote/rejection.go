@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 // This file explains the calls that got no answer from their use case.
@@ -97,10 +98,8 @@ func Reconnecting(ctx context.Context, warn func(text string, args ...any), stre
 			warned = err.Error()
 			warn("reconnecting: " + warned)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, time.Second) {
 			return ctx.Err()
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -21,6 +21,14 @@ type layer struct {
 // Tests may import anything of the module.
 var layers = append([]layer{
 	{"broker", []string{"internal/text/english"}, "the vocabulary and the pure rules stand alone, so that everything can share them"},
+	{"internal/model", []string{"broker", "internal/text/english"}, "the store's protocol and the pure rules know no implementation"},
+	{"internal/model/convert", uses(), "it only converts values"},
+	{"internal/hidden", nil, "it is only a field"},
+	{"internal/hidden/inclient", []string{"broker/redisbroker", "internal/hidden", "internal/system/buildinfo", "internal/workflow"}, "it links no more than the client"},
+	{"internal/hidden/inadmin", uses(hostParts()), "it has the arguments of use cases that users cannot call"},
+	{"internal/diagnose/observe", []string{"broker", "internal/hidden", "internal/workflow"}, "the client and tracing share it, and neither links the other"},
+	{"internal/system/sleep", nil, "it only waits"},
+	{"internal/text/usertext", nil, "it only reads text"},
 	{"internal/model/cronspec", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"internal/model/filter", []string{"broker", "internal/text/timestamp"}, "a pure rule of the broker in a package of its own"},
 	{"broker/internal/invariant", []string{"broker"}, "a pure rule of the broker in a package of its own"},
@@ -28,7 +36,7 @@ var layers = append([]layer{
 	{"internal/model/sbxml", []string{"broker", "internal/model/validate"}, "a pure rule of the broker in a package of its own"},
 	{"internal/model/validate", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"broker/internal/brokertest", brokerParts(), "the conformance suite must fit any broker"},
-	{"broker/redisbroker", slices.Concat(brokerParts(), redisPackages(), []string{"internal/model/fence", "internal/model/numbering", "internal/model/pending", "internal/system/setid", "internal/model/workernote"}), "an implementation knows the broker, never who uses it"},
+	{"broker/redisbroker", slices.Concat(brokerParts(), redisPackages(), []string{"internal/model/fence", "internal/model/pending", "internal/system/setid", "internal/model/workernote"}), "an implementation knows the broker, never who uses it"},
 	{"internal/diagnose/bottleneck", []string{"broker", "internal/text/english"}, "a pure rule that use cases and metrics share"},
 	{"internal/diagnose/stranded", []string{"broker", "internal/workflow/journal"}, "use cases and metrics share what it finds"},
 	{"internal/model/fence", nil, "Redis and PostgreSQL share the scope of a database"},
@@ -57,7 +65,7 @@ var layers = append([]layer{
 	{"sdk", nil, "plugins' authors get the SDK alone"},
 	{"plugins", []string{"sdk"}, "a plugin sees the SDK alone"},
 	{"plugins/examples/internal", []string{"broker", "host", "host/guest", "sdk"}, "what the tests of the examples share runs plugins as a host does"},
-	{"tracing", []string{"broker", "internal/model/filter", "internal/model/sbxml", "host", "internal/diagnose/bottleneck", "internal/text/logline", "internal/workflow", "internal/workflow/journal"}, "tracing watches the host; nothing watches tracing"},
+	{"tracing", []string{"internal/diagnose/observe", "internal/hidden", "broker", "internal/model/filter", "internal/model/sbxml", "host", "internal/diagnose/bottleneck", "internal/text/logline", "internal/workflow", "internal/workflow/journal"}, "tracing watches the host; nothing watches tracing"},
 	{"internal/config", uses(hostParts(), []string{"internal/config/sso"}), "the config file describes hosts and their runners"},
 	{"internal/plugin/manifest", uses(hostParts()), "a plugin's own description"},
 	{"internal/plugin/signature", uses(), "signatures of modules"},
@@ -67,10 +75,10 @@ var layers = append([]layer{
 	{"internal/plugin/deploy", uses(hostParts(), []string{"internal/plugin/deploy/internal/life", "internal/system/diskcache", "internal/diagnose/stranded", "internal/plugin/templates"}), "chooses the version of each plugin, against the broker interfaces"},
 	{"internal/plugin/deploy/internal/life", nil, "a plugin's lifecycle is a pure rule: events in, actions out"},
 	{"api", uses([]string{"internal/text/wordmatch"}), "every front end shares these types, so they link no runtime and no Redis"},
-	{"client", uses([]string{"broker/redisbroker", "internal/model/caller", "internal/model/consume", "internal/text/optionnames", "internal/model/workernote"}), "a producer links neither wazero nor cobra"},
-	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/diagnose/activity", "internal/diagnose/bottleneck", "internal/model/caller", "internal/config/hostsettings", "internal/plugin/placement", "internal/plugin/cases/jobcase", "internal/config/ineffective", "internal/model/numbering", "internal/text/optionnames", "internal/model/origin", "internal/diagnose/stranded", "internal/plugin/templates"}), "use cases know no front end"},
+	{"client", uses([]string{"internal/diagnose/observe", "broker/redisbroker", "internal/model/caller", "internal/model/consume", "internal/text/optionnames", "internal/model/workernote"}), "a producer links neither wazero nor cobra"},
+	{"admin", uses(hostParts(), []string{"broker/redisbroker", "client", "internal/diagnose/activity", "internal/diagnose/bottleneck", "internal/model/caller", "internal/config/hostsettings", "internal/plugin/placement", "internal/plugin/cases/jobcase", "internal/config/ineffective", "internal/text/optionnames", "internal/model/origin", "internal/diagnose/stranded", "internal/plugin/templates"}), "use cases know no front end"},
 	{"internal/runner/redact", nil, "it only edits text"},
-	{"internal/server", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/diagnose/activity", "internal/system/cgroup", "internal/config/hostsettings", "internal/plugin/placement", "internal/diagnose/stranded", "internal/plugin/templates", "internal/model/workernote", "server/console", "internal/server/health", "internal/server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
+	{"internal/server", uses(hostParts(), []string{"internal/diagnose/observe", "admin", "broker/redisbroker", "client", "internal/diagnose/activity", "internal/system/cgroup", "internal/config/hostsettings", "internal/plugin/placement", "internal/diagnose/stranded", "internal/plugin/templates", "internal/model/workernote", "server/console", "internal/server/health", "internal/server/httpapi", "tracing"}), "one start-up wires the parts of a host"},
 	{".", []string{"broker", "client", "internal/config", "internal/runner/native", "internal/runner/postgres", "internal/text/optionnames", "sdk", "internal/server", "tracing"}, "the library's entry point only simplifies client and server"},
 	{"internal/model/consume", uses(), "the client and the command line receive and settle alike"},
 	{"internal/model/caller", uses(), "it is only context values"},
@@ -84,24 +92,23 @@ var layers = append([]layer{
 	{"internal/server/health", nil, "probes are plain HTTP"},
 	{"internal/diagnose/activity", uses([]string{"host", "internal/text/logline"}), "it records attempts and reads them back, against a store that it is given"},
 	{"internal/text/pemfile", nil, "it only reads files"},
-	{"internal/text/timestamp", nil, "it only reads text"},
+	{"internal/text/timestamp", []string{"broker"}, "it only reads text"},
 	{"internal/config/hostsettings", uses([]string{"internal/config"}), "hosts, use cases and the command line describe a config file alike"},
 	{"internal/plugin/placement", []string{"broker"}, "it only gives advice, against a store that it is given"},
 	{"internal/plugin/templates", uses([]string{"host", "internal/config", "host/guest", "internal/plugin/placement"}), "the server, its deploys and the use cases share a template's values and keys"},
 	{"internal/plugin/cases/jobcase", uses([]string{"internal/plugin/cases", "internal/config", "sdk"}), "it converts a journal, and reads nothing"},
 	{"internal/model/pending", nil, "it is only a type"},
 	{"internal/system/setid", nil, "the embedded server and its stand-in for tests share a command"},
-	{"internal/model/origin", []string{"broker"}, "it is only a list of properties and a context value"},
+	{"internal/model/origin", []string{"broker"}, "it is only a list of properties"},
 	{"internal/config/ineffective", uses([]string{"internal/config", "host/guest"}), "the command line and the HTTP API warn alike"},
-	{"internal/model/numbering", nil, "it is only a context value"},
-	{"internal/model/workernote", nil, "it is only a type and a context value"},
+	{"internal/model/workernote", nil, "it has only types and names"},
 	{"internal/system/diskcache", nil, "it only lists and deletes files"},
 	{"internal/system/cgroup", nil, "it only reads the kernel's files"},
 	{"internal/text/logline", nil, "it only reads text"},
 	{"internal/text/english", nil, "it only formats text"},
 	{"internal/text/optionnames", []string{"api"}, "it only rewords errors"},
 	{"internal/system/buildinfo", []string{"api"}, "it only identifies the build"},
-	{"cmd/internal/cli", uses(hostParts(), []string{"admin", "client", "cmd/internal/demo", "cmd/internal/plugintemplate", "cmd/internal/systemd", "cmd/internal/watch", "docs", "internal/runner/meter", "internal/server/authorized", "internal/model/caller", "internal/model/consume", "internal/config/hostsettings", "internal/config/ineffective", "internal/model/pending", "internal/server/remote", "internal/plugin/templates", "sdk", "internal/server", "server/console", "tracing"}), "commands call use cases"},
+	{"cmd/internal/cli", uses(hostParts(), []string{"internal/diagnose/observe", "admin", "client", "cmd/internal/demo", "cmd/internal/plugintemplate", "cmd/internal/systemd", "cmd/internal/watch", "docs", "internal/runner/meter", "internal/server/authorized", "internal/model/caller", "internal/model/consume", "internal/config/hostsettings", "internal/config/ineffective", "internal/model/pending", "internal/server/remote", "internal/plugin/templates", "sdk", "internal/server", "server/console", "tracing"}), "commands call use cases"},
 	{"cmd/internal/demo", uses(hostParts(), []string{"admin", "broker/redisbroker", "client", "internal/server", "plugins", "sdk", "tracing"}), "the demo uses Parley as an embedding program would"},
 	{"cmd/internal/plugintemplate", uses(hostParts(), []string{"cmd/internal/clientpackage", "plugins", "sdk"}), "it only writes new projects"},
 	{"cmd/internal/systemd", nil, "it only notifies the service manager"},
@@ -109,7 +116,7 @@ var layers = append([]layer{
 	{"cmd/parley", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"cmd/runtime", []string{"cmd/internal/cli"}, "main only starts the command line"},
 	{"test", []string{"internal/model/dialogarchive", "internal/model/workernote", "internal/workflow", "internal/workflow/journal", ".", "admin", "api", "broker", "broker/redisbroker", "client", "internal/config", "internal/runner/postgres", "sdk"}, "the fault tests are users of the library"},
-	{"internal/testkit", append(brokerParts(), "internal/system/setid", "internal/runner/postgres", "broker/redisbroker", "host", "host/guest", "internal/runner/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
+	{"internal/testkit", append(brokerParts(), "client", "internal/system/setid", "internal/runner/postgres", "broker/redisbroker", "host", "host/guest", "internal/runner/meter", "sdk", "tracing"), "test helpers know everything below the binary"},
 }, redisLayers()...)
 
 // brokerParts are the broker's vocabulary and pure rules.
@@ -124,7 +131,15 @@ func hostParts() []string {
 
 // uses returns the given layers and those that everything above the broker may import.
 func uses(layers ...[]string) []string {
-	return slices.Concat(brokerParts(), []string{"api", "internal/system/buildinfo", "internal/model/dialogarchive", "internal/text/english", "internal/model/jobhistory", "internal/model/joboutput", "internal/diagnose/jobview", "internal/text/pemfile", "internal/text/timestamp", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
+	return slices.Concat(brokerParts(), []string{"api", "internal/hidden", "internal/system/buildinfo", "internal/model/dialogarchive", "internal/text/english", "internal/model/jobhistory", "internal/model/joboutput", "internal/diagnose/jobview", "internal/text/pemfile", "internal/text/timestamp", "internal/workflow", "internal/workflow/journal"}, slices.Concat(layers...))
+}
+
+// plumbing may be imported anywhere but in plugins.
+var plumbing = []string{"internal/system/sleep", "internal/text/usertext"}
+
+// companions are the internal halves of public packages. A layer that may import the public one may import its companion.
+var companions = map[string]string{
+	"internal/model": "broker", "internal/model/convert": "api", "internal/hidden/inclient": "client", "internal/hidden/inadmin": "admin",
 }
 
 // testOnly are layers that no binary may contain.
@@ -168,7 +183,10 @@ func mayImport(target string, l layer) bool {
 	if slices.Contains(testOnly, other.dir) {
 		return slices.Contains(testOnly, l.dir)
 	}
-	return other.dir == l.dir || slices.Contains(l.imports, other.dir)
+	public, isCompanion := companions[other.dir]
+	isCompanion = isCompanion && (slices.Contains(l.imports, public) || l.dir == public && under(other.dir, "internal/hidden"))
+	isPlumbing := slices.Contains(plumbing, other.dir) && !under(l.dir, "sdk") && !under(l.dir, "plugins")
+	return other.dir == l.dir || slices.Contains(l.imports, other.dir) || isCompanion || isPlumbing
 }
 
 func TestImportsPointOneWay(t *testing.T) {
@@ -184,6 +202,9 @@ func TestWrongDirectionsAreFound(t *testing.T) {
 	}{
 		{"the broker imports nothing of ours", "broker/x.go", "parley/host", true},
 		{"the broker imports none of its parts", "broker/x.go", "parley/internal/model/filter", true},
+		{"nor its protocol", "broker/x.go", "parley/internal/model", true},
+		{"the host knows the protocol", "host/x.go", "parley/internal/model", false},
+		{"but not the inside of a client", "host/x.go", "parley/internal/hidden/inclient", true},
 		{"a part of the broker imports the broker", "internal/model/filter/x.go", "parley/broker", false},
 		{"filters know no implementation", "internal/model/filter/x.go", "parley/broker/redisbroker", true},
 		{"nor a host", "internal/model/filter/x.go", "parley/host", true},

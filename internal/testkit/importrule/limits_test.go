@@ -16,7 +16,7 @@ import (
 )
 
 // documented are the packages whose exported bounds must all stand in docs/reference/limits.md: what others choose meets them first.
-var documented = []string{"broker", "internal/model/filter", "internal/model/validate", "internal/model/validate/wellformed", "internal/config"}
+var documented = []string{"broker", "internal/model", "internal/model/filter", "internal/model/validate", "internal/model/validate/wellformed", "internal/config"}
 
 // TestLimitsAreDocumented compares docs/reference/limits.md with the code.
 func TestLimitsAreDocumented(t *testing.T) {

@@ -50,13 +50,13 @@ var dependencies = []dependency{
 	},
 	{
 		"go.opentelemetry.io/otel/attribute",
-		[]string{"tracing", ".", "host", "internal/diagnose/activity", "internal/plugin/cases", "sdk/otel", "sdk/http/vendortest", "internal/testkit/spantext"},
+		[]string{"tracing", ".", "host", "internal/diagnose/activity", "internal/plugin/cases", "cmd/internal/demo", "sdk/otel", "sdk/http/vendortest", "internal/testkit/spantext"},
 		[]string{"cmd/internal/cli", "test"},
 		"a guest's attributes are typed from the sandbox to the exporter",
 	},
 	{
 		"go.opentelemetry.io/",
-		[]string{"tracing", ".", "sdk/otel", "sdk/http/vendortest"}, // the root package takes the caller's providers, and the SDK is one
+		[]string{"tracing", ".", "sdk/otel", "sdk/http/vendortest", "cmd/internal/demo", "internal/testkit/spantext"}, // the root takes providers, the SDK is one, and the last two print spans
 		[]string{"cmd/internal/cli", "internal/server", "test"},
 		"one package knows telemetry; tests of the binary decode what it exports",
 	},
@@ -95,11 +95,13 @@ var dependencies = []dependency{
 	{"github.com/google/go-cmp", []string{"broker/internal/brokertest", "internal/testkit"}, []string{""}, "comparing is for tests"},
 	{"github.com/standard-webhooks/", nil, []string{"internal/runner/push"}, "the reference library verifies our signatures"},
 	{"pgregory.net/rapid", []string{"broker/internal/brokertest", "internal/testkit"}, []string{""}, "random tests are tests"},
-	{"golang.org/x/text/unicode/norm", []string{"broker", "host/guest/internal/compute"}, nil, "what is one name is a rule of the broker, and the standard library normalises nothing"},
+	{"golang.org/x/text/unicode/norm", []string{"internal/model", "host/guest/internal/compute"}, nil, "what is one name is a rule of the broker, and the standard library normalises nothing"},
+	{"golang.org/x/text/encoding", []string{"internal/text/usertext", "internal/text/wordmatch"}, []string{""}, "bytes become text in one place; a search also reads SQL Server's nvarchar"},
+	{"golang.org/x/text/transform", []string{"internal/text/usertext"}, []string{""}, "bytes become text in one place"},
 	{"golang.org/x/net/idna", []string{"internal/runner/push", "host/guest/internal/compute"}, nil, "customers have international domain names"},
 	{"golang.org/x/net/http/httpguts", []string{"internal/runner/outbound", "internal/server/httpapi"}, nil, "it knows which headers net/http accepts"},
 	{"golang.org/x/sync/semaphore", []string{"broker/redisbroker", "internal/server/httpapi"}, nil, "it bounds the memory for decoding JSON"},
-	{"golang.org/x/", []string{"internal/model/filter", "broker/redisbroker", "client", "cmd/internal/cli", "internal/config", "host/guest", "internal/text/pemfile", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
+	{"golang.org/x/", []string{"internal/model/filter", "broker/redisbroker", "client", "cmd/internal/cli", "internal/config", "host/guest", "tracing"}, []string{""}, "vocabulary and pure rules use the standard library"},
 }
 
 // pure are folders below an owner that have no share in what it owns.

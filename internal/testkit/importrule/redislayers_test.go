@@ -36,7 +36,7 @@ var redisOrder = []struct{ name, imports, reason string }{
 	{"turn", "broker internal/model/workernote record server conn wake catalog promote effect", "a reader settles by effects; views are for people"},
 	{"inspect", "broker layout record server conn catalog promote dialog", "a view shows what is stored, and acts on none of it"},
 	{"memoryshare", "broker internal/text/english record server conn catalog inspect", "a plugin is bounded by what a view shows of it, whatever put that there"},
-	{"deadletter", "broker internal/text/english internal/model/numbering internal/model/origin record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},
+	{"deadletter", "broker internal/text/english internal/model/origin record conn catalog publish inspect", "people choose dead letters by what a view shows, and none goes to a topic that nobody would get it from"},
 	{"events", "broker record server conn wake catalog inspect", "events tell what queues did; no queue needs them to work"},
 	{"audit", "broker broker/internal/invariant layout record server conn catalog inspect", "an audit judges what is stored, not how it came there"},
 	{"jobs", "broker internal/model/jobhistory layout record conn catalog wake deadletter", "a retry is a resubmit, and waiters are notified"},

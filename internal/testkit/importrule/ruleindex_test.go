@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "regenerate the Tests column of broker/internal/brokertest/rules.md")
+var update = flag.Bool("update", false, "rewrite the index of rules and the list of public names")
 
 func ruleIndexPath(t *testing.T) string {
 	t.Helper()

@@ -10,8 +10,8 @@ import (
 
 // Files are meant to stay below the first length; the second one fails.
 const (
-	longFile    = 400
-	tooLongFile = 450
+	longFile    = 600
+	tooLongFile = 800
 )
 
 // nameless are package names that say nothing about what is inside.

@@ -79,7 +79,7 @@ func awsMock(mails *atomic.Int32) http.Handler {
 }
 
 // openBookshop returns a transaction in a database with the tables of testdata/libraries/databases.ts.
-func openBookshop(t *testing.T) host.SQL {
+func openBookshop(t *testing.T) model.SQL {
 	t.Helper()
 	url := pgtest.Start(t).URL("postgres", "postgres")
 	pgtest.Exec(t, url, `CREATE TABLE shops (id int PRIMARY KEY, name text);

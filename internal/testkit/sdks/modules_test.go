@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"parley/host"
 	"parley/host/guest"
+	"parley/internal/model"
 	"parley/internal/plugin/pluginbuild"
 )
 
@@ -289,7 +289,7 @@ func TestTypeScriptSaysWhatIsMissing(t *testing.T) {
 		`zlib.gunzipSync(Buffer.concat(Array(20).fill(zlib.gzipSync(new Uint8Array(1 << 20)))))`: "larger than limits.memory",
 	} {
 		got := run(t, p, plain("", script))
-		for tries := 0; tries < 10 && errors.Is(got.Fault, host.ErrNotStarted); tries++ { // on a busy machine, the start can exceed so short a limit
+		for tries := 0; tries < 10 && errors.Is(got.Fault, model.ErrNotStarted); tries++ { // on a busy machine, the start can exceed so short a limit
 			got = run(t, p, plain("", script))
 		}
 		if !strings.Contains(got.Settlement.FailText, want) {

@@ -18,12 +18,12 @@ import (
 // echoDatabase answers with its three parameters as one row and a second row of its own, or fails.
 type echoDatabase struct{}
 
-func (echoDatabase) Query(_ context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+func (echoDatabase) Query(_ context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	if s.Text != "SELECT $1, $2, $3" {
-		return nil, &host.SQLError{State: "42601", Text: "syntax error"}
+		return nil, &model.SQLError{State: "42601", Text: "syntax error"}
 	}
-	return &host.SQLResult{
-		Columns: []host.SQLColumn{{Name: "a", Type: 25}, {Name: "b", Type: 25}, {Name: "c", Type: 25}}, Count: 2,
+	return &model.SQLResult{
+		Columns: []model.SQLColumn{{Name: "a", Type: 25}, {Name: "b", Type: 25}, {Name: "c", Type: 25}}, Count: 2,
 		Rows: [][][]byte{{s.Params[0].Data, s.Params[1].Data, s.Params[2].Data}, {nil, []byte(strings.Repeat("x", 5000)), []byte("z")}},
 	}, nil
 }
@@ -35,7 +35,7 @@ func TestSQL(t *testing.T) {
 			return
 		}
 		p := load(t, wasm, guest.Options{Capabilities: []guest.Capability{guest.ToDatabase + "shop"}})
-		query := func(statement string, db host.SQL) model.Settlement {
+		query := func(statement string, db model.SQL) model.Settlement {
 			unit := &model.Unit{ID: 1, Messages: []broker.Message{plain("query", statement)}}
 			return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db}).Settlement
 		}

@@ -20,7 +20,7 @@ import (
 // slowDatabase has the table slow, whose 20 rows outlast several waits of a guest, and the table hung.
 type slowDatabase struct{ running atomic.Int32 }
 
-func (d *slowDatabase) Query(ctx context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
+func (d *slowDatabase) Query(ctx context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
 	d.running.Add(1)
 	defer d.running.Add(-1)
 	switch s.Text {
@@ -34,7 +34,7 @@ func (d *slowDatabase) Query(ctx context.Context, s *host.SQLStatement) (*host.S
 			}
 		}
 	}
-	return &host.SQLResult{Columns: []host.SQLColumn{{Name: "a", Type: 25}}}, ctx.Err()
+	return &model.SQLResult{Columns: []model.SQLColumn{{Name: "a", Type: 25}}}, ctx.Err()
 }
 
 func wantSQLOutcomes(t *testing.T, wasm []byte, want string) {

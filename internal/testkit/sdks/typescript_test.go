@@ -132,7 +132,7 @@ func TestTypeScriptRuntime(t *testing.T) {
 		Secrets:      guest.NewSecrets(map[string]string{"TOKEN": "swordfish-42"}),
 		Peeker:       stock{}, Retainer: stock{},
 	})
-	query := func(verb string, db host.SQL) host.Result {
+	query := func(verb string, db model.SQL) host.Result {
 		unit := &model.Unit{ID: 1, Messages: []broker.Message{plain(verb, "")}}
 		return p.Run(t.Context(), &host.Invocation{Queue: "orders", Unit: unit, Attempt: 1, Effects: shop{}, SQL: db})
 	}

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/host"
+	"parley/internal/model"
 )
 
 // Of returns the tree of the attempt's spans, with their events, log lines, calls and statements, and then its metrics.
@@ -77,10 +78,10 @@ func attributes(all []attribute.KeyValue) (text string) {
 }
 
 // Database answers every statement with no rows, and keeps it.
-type Database struct{ Statements []host.SQLCall }
+type Database struct{ Statements []model.SQLCall }
 
-// Query implements host.SQL.
-func (db *Database) Query(_ context.Context, s *host.SQLStatement) (*host.SQLResult, error) {
-	db.Statements = append(db.Statements, host.SQLCall{Text: s.Text, Span: s.Span})
-	return &host.SQLResult{}, nil
+// Query implements model.SQL.
+func (db *Database) Query(_ context.Context, s *model.SQLStatement) (*model.SQLResult, error) {
+	db.Statements = append(db.Statements, model.SQLCall{Text: s.Text, Span: s.Span})
+	return &model.SQLResult{}, nil
 }

@@ -3,6 +3,7 @@ package english
 import (
 	"math"
 	"strconv"
+	"strings"
 )
 
 // Seconds writes a measured duration with three digits, such as 1.25 ms.
@@ -49,4 +50,9 @@ func GroupDigits(n int64) string {
 		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
+}
+
+// Percent formats a share of 0 to 1 with at most one decimal.
+func Percent(share float64) string {
+	return strings.TrimSuffix(strconv.FormatFloat(100*share, 'f', 1, 64), ".0") + " %"
 }

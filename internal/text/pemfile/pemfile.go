@@ -6,8 +6,7 @@ import (
 	"crypto/tls"
 	"os"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"parley/internal/text/usertext"
 )
 
 // Read returns the text of a file, cleaned. It may be UTF-16 with a byte order mark.
@@ -16,7 +15,7 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	text, err := usertext.Decode(data)
 	return Clean(text), err
 }
 

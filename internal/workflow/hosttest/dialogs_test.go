@@ -346,7 +346,7 @@ func TestAWorkersDialogNeedsTheServicesQueueInScope(t *testing.T) {
 	x.host(nil, x.warehouse())
 	x.start("o", "1")
 	dispatcher := inclient.Of(x.client).WorkflowTasks()
-	tasks, _, err := dispatcher.Receive(x.ctx, "in", 1, 1, time.Minute)
+	tasks, _, err := dispatcher.Receive(x.ctx, "in", "", 1, 1, time.Minute)
 	x.check(err)
 	send := workflow.TaskCall{Kind: "step", Name: abi.DialogPrefix + "1:stock", Data: `{"service": "Warehouse", "contract": "Stock"}`}
 	for _, yields := range []bool{false, true} {

@@ -116,7 +116,7 @@ func TestAFullRedisGivesAWorkerNoNewWorkflow(t *testing.T) {
 		return task
 	}
 	for x.counts().Ready > 0 {
-		tasks, _, err := worker.Receive(x.ctx, "in", 1, 1, 0)
+		tasks, _, err := worker.Receive(x.ctx, "in", "", 1, 1, 0)
 		x.check(err)
 		for _, first := range tasks {
 			task := reply(first.LockToken, workflow.TaskReply{Stamp: first.Stamp, Calls: []workflow.TaskCall{{Kind: "step", Name: "build"}}})

@@ -107,7 +107,7 @@ func TestAWorkflowThatNeverReadsWhatItAwaitsDoesNotStartItselfForEver(t *testing
 	}
 	jobs := 0
 	for ; jobs < 10; jobs++ {
-		locked, err := inclient.Store(x.client).ReceiveWorkflows(x.ctx, "in", 1, 0)
+		locked, err := inclient.Store(x.client).ReceiveWorkflows(x.ctx, "in", "", 1, 0)
 		if x.check(err); len(locked) == 0 {
 			break
 		}

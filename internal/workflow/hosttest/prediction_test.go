@@ -27,8 +27,8 @@ func (s *stepper) Locked(ctx context.Context, queue string, tokens []string) ([]
 	return neverAging(s.TaskBroker.Locked(ctx, queue, tokens))
 }
 
-func (s *stepper) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error) {
-	return neverAging(s.TaskBroker.ReceiveWorkflows(ctx, queue, most, wait))
+func (s *stepper) ReceiveWorkflows(ctx context.Context, queue, process string, most int, wait time.Duration) ([]model.Delivery, error) {
+	return neverAging(s.TaskBroker.ReceiveWorkflows(ctx, queue, process, most, wait))
 }
 
 // QueueClock never lags, since Redis is on this machine.
@@ -49,7 +49,7 @@ func newStepper(t *testing.T) (*rig, *stepper) {
 	x.start("j", "1")
 	s := &stepper{TaskBroker: inclient.Store(x.client), x: x, host: inclient.Of(x.client).WorkflowTasks()}
 	s.host.Broker = s
-	tasks, _, err := s.host.Receive(x.ctx, "in", 1, 1, time.Minute)
+	tasks, _, err := s.host.Receive(x.ctx, "in", "", 1, 1, time.Minute)
 	x.check(err)
 	s.task, s.token = tasks[0], tasks[0].LockToken
 	x.check(s.reply("step"))

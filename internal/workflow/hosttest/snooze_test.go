@@ -24,7 +24,7 @@ func TestAWorkersWorkflowSnoozesOnlyIfItNamesItsDelay(t *testing.T) {
 		x.start("j", "1")
 		host, step := inclient.Of(x.client).WorkflowTasks(), []workflow.TaskCall{{Kind: "step", Name: "a"}}
 		postpone := func(attempt int, delay *int64) {
-			tasks, _, err := host.Receive(x.ctx, "in", 1, 10, time.Minute)
+			tasks, _, err := host.Receive(x.ctx, "in", "", 1, 10, time.Minute)
 			x.check(err)
 			task, failure := tasks[0], &workflow.TaskFailure{Kind: "postpone", Delay: delay}
 			reply := func(r workflow.TaskReply) {

@@ -16,7 +16,7 @@ func warningsOfFirstStep(t *testing.T, input string, failure *workflow.TaskFailu
 	x.start("j", input)
 	host := inclient.Of(x.client).WorkflowTasks()
 	host.Engine.Warn = func(message string, _ ...any) { warnings += message + "\n" }
-	tasks, _, err := host.Receive(x.ctx, "in", 1, 10, time.Minute)
+	tasks, _, err := host.Receive(x.ctx, "in", "", 1, 10, time.Minute)
 	x.check(err)
 	reply := func(r workflow.TaskReply) workflow.Task {
 		task, err := host.Reply(x.ctx, "in", tasks[0].LockToken, &r, func(string) error { return nil })

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/text/english"
+	"parley/internal/text/usertext"
 )
 
 // Rerun is a valid request to start a finished job again.
@@ -82,7 +83,7 @@ func breaksJSON(old *broker.Message, corrected []byte) bool {
 	}
 	body := bytes.TrimSpace(old.Body)
 	isObjectOrArray := len(body) > 0 && (body[0] == '{' || body[0] == '[') && json.Valid(body)
-	return isObjectOrArray && !json.Valid(bytes.TrimPrefix(corrected, []byte("\uFEFF")))
+	return isObjectOrArray && !json.Valid(usertext.TrimMark(corrected))
 }
 
 // withInput copies entries for another input. It drops the workers' fingerprints of what calls have captured, since a replay would find them changed.

@@ -32,7 +32,7 @@ func (ts *Tokens) ForgetNames(ctx context.Context, entities, plugins []string) e
 		case before:
 			continue
 		case 0:
-			err = ts.Revoke(ctx, t.Name)
+			err = ts.RevokeAccessToken(ctx, t.Name)
 		default:
 			text, _ := json.Marshal(t) // it was JSON before
 			err = ts.change(ctx, t.Name, string(text), t.Role, stored[record.Escape(t.Name)], "narrow")

@@ -22,8 +22,8 @@ type Rotation struct {
 	TTL          *time.Duration // nil: that of the secret before; 0: it never expires
 }
 
-// Rotate also renews a token that has expired, but not its earlier secrets.
-func (ts *Tokens) Rotate(ctx context.Context, r Rotation) (t model.AccessToken, err error) {
+// RotateAccessToken also renews a token that has expired, but not its earlier secrets.
+func (ts *Tokens) RotateAccessToken(ctx context.Context, r Rotation) (t model.AccessToken, err error) {
 	if err := model.CheckTypeName("token", r.Name); err != nil {
 		return t, err
 	}

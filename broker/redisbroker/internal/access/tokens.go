@@ -17,14 +17,14 @@ import (
 // revisionField is the field of the tokens hash that holds the id of the call that last changed it. No token has an empty name.
 const revisionField = ""
 
-// Tokens implements model.AccessTokenStore.
+// Tokens keeps the access tokens of a namespace. Each change is an event.
 type Tokens struct{ conn *conn.Client }
 
 // New returns the tokens of the namespace of conn.
 func New(conn *conn.Client) *Tokens { return &Tokens{conn: conn} }
 
-// Create stores a token.
-func (ts *Tokens) Create(ctx context.Context, t model.AccessToken, ttl time.Duration) (model.AccessToken, error) {
+// CreateAccessToken stores t and returns it with its creator and times. A ttl of 0 never expires. Errors: ErrTokenExists, ErrQuota, ErrName.
+func (ts *Tokens) CreateAccessToken(ctx context.Context, t model.AccessToken, ttl time.Duration) (model.AccessToken, error) {
 	if err := model.CheckTypeName("token", t.Name); err != nil {
 		return t, err
 	}
@@ -52,8 +52,8 @@ func (ts *Tokens) stamp(ctx context.Context, t *model.AccessToken, ttl time.Dura
 	return string(text), nil
 }
 
-// Revoke deletes a token.
-func (ts *Tokens) Revoke(ctx context.Context, name string) error {
+// RevokeAccessToken deletes a token, or returns ErrUnknownToken.
+func (ts *Tokens) RevokeAccessToken(ctx context.Context, name string) error {
 	if err := model.CheckTypeName("token", name); err != nil {
 		return err
 	}
@@ -89,8 +89,9 @@ func (ts *Tokens) change(ctx context.Context, name, text, role string, replaced 
 	return nil
 }
 
-// List returns all tokens, and reads them only if they have changed since known.
-func (ts *Tokens) List(ctx context.Context, known model.AccessTokenSet) (model.AccessTokenSet, error) {
+// AccessTokens returns all tokens. If they have not changed since known (an earlier result, or the zero value), the call costs one
+// small read.
+func (ts *Tokens) AccessTokens(ctx context.Context, known model.AccessTokenSet) (model.AccessTokenSet, error) {
 	key := ts.conn.Keys().Key("tokens")
 	revision, err := ts.conn.Redis().HGet(ctx, key, revisionField).Result()
 	if err != nil && !server.IsNil(err) {

@@ -31,7 +31,7 @@ func (ts *Tokens) LastUses(ctx context.Context) (map[string]time.Time, error) {
 // pruneUses deletes the uses of secrets that no token has. If it fails, the next rotation or revocation does that.
 func (ts *Tokens) pruneUses(ctx context.Context) {
 	uses, _ := ts.LastUses(ctx) // before the tokens, so that it has no secret that is newer than they are
-	set, err := ts.List(ctx, model.AccessTokenSet{})
+	set, err := ts.AccessTokens(ctx, model.AccessTokenSet{})
 	for _, t := range set.Tokens {
 		delete(uses, t.SHA256)
 		for _, earlier := range t.Earlier {

@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // Auditor compares what is stored with the invariants, and repairs what can be repaired.
@@ -36,13 +37,18 @@ const (
 	repairRounds = 20
 )
 
-// Audit implements model.Auditor. It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
+// Audit compares every queue (or only those named), sub-queues included. It is safe while hosts run: it reads in bounded
+// steps and fetches no bodies. Its memory use grows with the messages waiting behind locks, not with all stored messages. A
+// namespace without queues is ErrUnknownEntity, as is a queue that does not exist.
+// It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
 // queue's change counter stays the same.
 func (au *Auditor) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	return au.auditAll(ctx, queues, false)
 }
 
-// Repair implements model.Auditor.
+// Repair audits like Audit and fixes the differences, unless the queue changes meanwhile. It emits an event for each queue
+// that it changed. Missing messages stay lost; the others become deliverable in order, and the counters are corrected. The
+// report's Differences are those that remain.
 func (au *Auditor) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	return au.auditAll(ctx, queues, true)
 }
@@ -179,7 +185,7 @@ func (a *auditor) settle(ctx context.Context, path, prefix string) (last *look, 
 		}
 		switch {
 		case l.moved:
-			server.PauseFor(ctx, pause)
+			sleep.For(ctx, pause)
 			pause *= 2
 			continue
 		case len(l.found) == 0:

@@ -11,7 +11,9 @@ import (
 	"parley/internal/model"
 )
 
-// Sessions implements model.Sessions. Its memory use grows with the number of sessions.
+// Sessions returns all sessions of queue that have messages or state, sorted by id (SS-9). It scans the whole queue, in short steps that do not
+// block other clients.
+// Its memory use grows with the number of sessions.
 func (st *Store) Sessions(ctx context.Context, queue string) ([]model.SessionInfo, error) {
 	if _, err := st.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err

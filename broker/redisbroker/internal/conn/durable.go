@@ -8,6 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // DurableWait is how long a call on a queue with durable waits for the replicas. It is well below callTimeout, which bounds the reply.
@@ -87,6 +88,6 @@ func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.C
 		if !redis.HasErrorPrefix(err, "MOVED") || c.isDefault || try == server.MaxCallTries {
 			return v, err
 		}
-		server.PauseFor(ctx, 50*time.Millisecond)
+		sleep.For(ctx, 50*time.Millisecond)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -31,7 +32,7 @@ func (cl *Client) awaitFence(ctx context.Context, key string, call func() (any, 
 		giveUp = deadline.Add(-2 * fencePoll)
 	}
 	for {
-		server.PauseFor(ctx, fencePoll)
+		sleep.For(ctx, fencePoll)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}

@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // Limits of one batch of a resubmit job, so that it blocks Redis for only 2 or 3 ms and is unlikely to be preempted on a busy machine.
@@ -21,7 +22,9 @@ const (
 	partBytes   = 1 << 20
 )
 
-// PlanResubmit implements model.ManyDeadLetters.
+// PlanResubmit plans a job that resubmits the current dead letters of path, excluding later arrivals. It stores nothing yet. It returns ErrQueueDisabled if
+// the queue accepts no messages, or ErrUnknownEntity. Each transfer dead letter goes to the queue that rejected it, so those queues are checked later, one
+// message at a time.
 func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.ResubmitJob, error) {
 	queue, err := d.target(ctx, path)
 	if err != nil {
@@ -51,7 +54,9 @@ type part struct {
 	bytes   int
 }
 
-// ResubmitMany implements model.ManyDeadLetters.
+// ResubmitMany runs job to its end: it resubmits the dead letters that o selects in sequence number order, as Resubmit does, and calls each with
+// every outcome. Progress is stored atomically with each batch, so a killed job can be found with ResubmitJobs and resumed without resubmitting
+// anything twice. On an error, job holds the progress so far. Errors: ErrQueueDisabled if the queue was turned off, ErrJobElsewhere, or ctx's error.
 func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob, o model.ResubmitOptions, each func(seq int64, r model.Receipt, err error)) error {
 	queue, err := d.target(ctx, job.Path)
 	if err != nil || job.Last == 0 { // there were no dead letters
@@ -65,7 +70,8 @@ func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob,
 	var stopped error
 	move := func(last bool) bool {
 		if stopped = d.move(ctx, queue, job, &next, last, each); stopped == nil && o.Rate > 0 && !last {
-			stopped = pause(ctx, time.Duration(float64(len(next.letters))/o.Rate*float64(time.Second)))
+			sleep.For(ctx, time.Duration(float64(len(next.letters))/o.Rate*float64(time.Second)))
+			stopped = ctx.Err()
 		}
 		next = part{}
 		return stopped == nil
@@ -85,18 +91,6 @@ func (d *DeadLetters) ResubmitMany(ctx context.Context, job *broker.ResubmitJob,
 	}
 	move(true)
 	return stopped
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
 }
 
 // move resubmits the batch p and records the progress in job.
@@ -167,7 +161,7 @@ func (d *DeadLetters) move(ctx context.Context, queue string, job *broker.Resubm
 	return nil
 }
 
-// ResubmitJobs implements model.ManyDeadLetters.
+// ResubmitJobs returns the unfinished resubmit jobs of path, newest first. They are kept for a week.
 func (d *DeadLetters) ResubmitJobs(ctx context.Context, path string) ([]broker.ResubmitJob, error) {
 	if _, err := d.target(ctx, path); err != nil {
 		return nil, err

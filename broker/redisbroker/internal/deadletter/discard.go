@@ -8,7 +8,9 @@ import (
 	"parley/internal/model"
 )
 
-// Discard implements model.ManyDeadLetters. Its first step emits the event.
+// Discard permanently deletes the dead letters of path that w selects, except locked ones, and returns how many. An event records the expected count,
+// letters, and the actor. An error does not undo earlier deletions.
+// Its first step emits the event.
 func (d *DeadLetters) Discard(ctx context.Context, path string, w model.DeadLetterWalk, letters int64) (deleted int64, err error) {
 	prefix, queue := d.conn.Keys().DeadPrefix(path)
 	where := broker.FormatDeadLetterPath(queue)

@@ -15,7 +15,10 @@ import (
 // idLength is the length of an edited message's id, the same as that of any generated id.
 const idLength = 11
 
-// EditMessage implements model.MessageAdmin. A waiting message is dead-lettered first, so after an interruption it still exists and can be edited
+// EditMessage replaces a queued message or dead letter with m, a new message with its own id. The original is kept as a dead letter with
+// ReasonEdited, which names the new one and cannot be resubmitted. m must have the original's session and type, and no id, time to live or delay. It
+// returns ErrLockedHeader otherwise, or if the message is scheduled, deferred or part of a conversation, and ErrResubmitted if it was edited before.
+// A waiting message is dead-lettered first, so after an interruption it still exists and can be edited
 // there.
 func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m broker.Outgoing) (model.Receipt, error) {
 	_, queue := d.conn.Keys().PathPrefix(path)
@@ -47,7 +50,7 @@ func (d *DeadLetters) EditMessage(ctx context.Context, path string, seq int64, m
 	}
 	if list[0].Dead == nil {
 		why := "parley message edit took it out of its queue; edit it here, or resubmit it as it is"
-		if err := d.takeOut(ctx, path, seq, deadLetter, &model.Settlement{Reason: model.ReasonBeingEdited, Description: why}); err != nil {
+		if err := d.takeOut(ctx, path, seq, "", deadLetter, &model.Settlement{Reason: model.ReasonBeingEdited, Description: why}); err != nil {
 			return model.Receipt{}, err
 		}
 	}

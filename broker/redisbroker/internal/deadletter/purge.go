@@ -11,7 +11,7 @@ import (
 // purgeStep is how many messages one purge call looks at: well under 50 ms.
 const purgeStep = 500
 
-// PlanPurge implements model.QueueAdmin.
+// PlanPurge counts what a purge of path would delete now: waiting messages, but not locked ones.
 func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgePlan, error) {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
@@ -31,7 +31,9 @@ func (d *DeadLetters) PlanPurge(ctx context.Context, path string) (broker.PurgeP
 	return plan, nil
 }
 
-// PurgePlanned implements model.QueueAdmin. Its first step emits the event, so an interrupted purge is recorded too.
+// PurgePlanned deletes the planned messages that are still waiting, but no later arrivals, in steps that each block Redis for well
+// under 50 ms. It returns how many it deleted. The event purged records who did it.
+// Its first step emits the event, so an interrupted purge is recorded too.
 func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (int64, error) {
 	prefix, _ := d.conn.Keys().PathPrefix(plan.Path)
 	var total int64
@@ -64,7 +66,7 @@ func (d *DeadLetters) PurgePlanned(ctx context.Context, plan broker.PurgePlan) (
 	}
 }
 
-// Purge implements model.DeadLetters.
+// Purge deletes all messages that path has when it starts, and returns how many; see PurgePlanned.
 func (d *DeadLetters) Purge(ctx context.Context, path string) (int64, error) {
 	plan, err := d.PlanPurge(ctx, path)
 	if err != nil {

@@ -29,7 +29,10 @@ func New(conn *conn.Client, dir *catalog.Directory, messages *inspect.Messages, 
 	return &DeadLetters{conn: conn, dir: dir, messages: messages, topics: topics}
 }
 
-// Resubmit implements model.DeadLetters.
+// Resubmit puts the dead letter seq back at the tail of its queue, atomically and once, with counts reset and reason and description stripped. A dead letter that
+// parks its group (on_dead_letter: park) returns to its old position, ahead of its conversation's waiting messages, and the group resumes unless another one parks
+// it. Errors: ErrUnknownMessage, ErrQueueDisabled, ErrResubmitEnded, ErrResubmitted. The last comes with the sequence number from the earlier resubmit, which is
+// remembered for the 10,000 highest-numbered dead letters.
 func (d *DeadLetters) Resubmit(ctx context.Context, path string, seq int64) (model.Receipt, error) {
 	var receipt model.Receipt
 	var refused error
@@ -40,7 +43,9 @@ func (d *DeadLetters) Resubmit(ctx context.Context, path string, seq int64) (mod
 	return receipt, refused
 }
 
-// ResubmitEach implements model.DeadLetters. The first successful resubmit emits the event.
+// ResubmitEach resubmits seqs in order, independently, and calls each with every outcome. If it returns an error, the dead letters
+// not yet reported to each are unchanged, except possibly the first of them.
+// The first successful resubmit emits the event.
 func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int64, each func(seq int64, r model.Receipt, err error)) error {
 	queue, err := d.target(ctx, path)
 	if err != nil {

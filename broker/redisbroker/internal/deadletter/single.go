@@ -9,7 +9,6 @@ import (
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/model"
-	"parley/internal/model/numbering"
 )
 
 // The actions of the takeout script on a message that it removes from its queue.
@@ -18,24 +17,35 @@ const (
 	deadLetter = "D"
 )
 
-// DeadLetterMessage implements model.MessageAdmin.
+// DeadLetterMessage dead-letters a message, keeping its counts and last error. on_dead_letter decides what happens to its session or conversation.
+// reason and description may be empty and are truncated to MaxReasonChars. It returns ErrDeadLetterAgain if path is a dead-letter queue, and
+// ErrInSequence if an earlier message of its conversation is waiting.
 func (d *DeadLetters) DeadLetterMessage(ctx context.Context, path string, seq int64, s *model.Settlement) error {
 	if broker.ParsePath(path).Sub != broker.SubNone {
 		return broker.ErrDeadLetterAgain.With("%s keeps message %d until it is resubmitted, settled or deleted", path, seq)
 	}
-	return d.takeOut(ctx, path, seq, deadLetter, s)
+	return d.takeOut(ctx, path, seq, "", deadLetter, s)
 }
 
-// DeleteMessage implements model.MessageAdmin.
+// DeleteMessage permanently deletes a message from a queue or dead-letter queue, whatever the queue's status. ErrUnknownMessage means that
+// it does not exist; ErrMessageHeld names the lock holder and the lock's expiry. It returns ErrInSequence if that would leave a
+// gap in a conversation.
 func (d *DeadLetters) DeleteMessage(ctx context.Context, path string, seq int64) error {
-	return d.takeOut(ctx, path, seq, nothing, &model.Settlement{})
+	return d.DeleteIfNumbered(ctx, path, seq, "")
+}
+
+// DeleteIfNumbered is DeleteMessage, but returns ErrQueueInUse unless the queue still has this broker.PurgePlan.Numbering. So the message
+// stays if Redis has lost the caller's earlier writes. An empty numbering is not checked.
+func (d *DeadLetters) DeleteIfNumbered(ctx context.Context, path string, seq int64, numbering string) error {
+	return d.takeOut(ctx, path, seq, numbering, nothing, &model.Settlement{})
 }
 
 // maxCancel is how many messages one call cancels, so that it does not hold the server for long.
 const maxCancel = 1000
 
-// Cancel implements model.MessageAdmin.
-func (d *DeadLetters) Cancel(ctx context.Context, queue string, opt broker.CancelOptions, seqs ...int64) error {
+// CancelWith deletes scheduled messages by the sequence numbers in their receipts. It deletes all of them, or none with ErrUnknownMessage, which lists those that
+// are already due or never existed (SC-4).
+func (d *DeadLetters) CancelWith(ctx context.Context, queue string, opt broker.CancelOptions, seqs ...int64) error {
 	if broker.ParsePath(queue).Sub != broker.SubNone {
 		return broker.ErrInvalid.With("%s has no scheduled messages: they are those of its queue", queue)
 	}
@@ -78,14 +88,14 @@ func numberWithID(ctx context.Context, seq int64) string {
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.
-func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, becomes string, s *model.Settlement) error {
+func (d *DeadLetters) takeOut(ctx context.Context, path string, seq int64, numbering, becomes string, s *model.Settlement) error {
 	prefix, queue := d.conn.Keys().PathPrefix(path)
 	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
 		return err
 	}
 	a, err := d.conn.RepeatStrings(ctx, "takeout", prefix+"meta", d.conn.Now(), d.conn.Direct(), d.conn.CallNumber(), numberWithID(ctx, seq), becomes,
 		record.EscapeReason(s.Reason), record.EscapeReason(s.Description), record.Escape(path), record.Escape(d.conn.Actor(ctx)),
-		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), model.MaxHeaderSize, numbering.Required(ctx))
+		record.Changes(&broker.Outgoing{Properties: s.Properties, PropertyTypes: s.PropertyTypes}, s.Removed), model.MaxHeaderSize, numbering)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
-	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -76,7 +76,7 @@ func (df *Definer) Differences(ctx context.Context, only ...string) (lasting []b
 	if err != nil || len(before) == 0 {
 		return nil, err
 	}
-	server.PauseFor(ctx, auditRecheck)
+	sleep.For(ctx, auditRecheck)
 	after, err := find()
 	for _, d := range after {
 		if slices.ContainsFunc(before, func(b drift) bool { return b.Difference == d.Difference }) {

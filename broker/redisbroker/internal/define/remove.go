@@ -36,7 +36,7 @@ func NewRetirer(conn *conn.Client, dialogs *dialog.Dialogs, queues *inspect.Queu
 	return &Retirer{conn: conn, dialogs: dialogs, queues: queues, deadletters: deadletters, status: status}
 }
 
-// Defined implements model.EntityAdmin.
+// Defined returns all definitions of the namespace, each kind sorted by name.
 func (df *Definer) Defined(ctx context.Context) (broker.Definitions, error) {
 	if err := df.dir.Load(ctx); err != nil {
 		return broker.Definitions{}, err
@@ -44,7 +44,8 @@ func (df *Definer) Defined(ctx context.Context) (broker.Definitions, error) {
 	return df.dir.Now().Definitions(), nil
 }
 
-// Remove implements model.EntityAdmin.
+// Remove deletes one definition other than a queue (see DeleteQueue). It returns ErrInUse, naming the definitions that refer to it, or
+// ErrUnknownEntity. Removing a service ends its conversations: its messages are deleted, and the far sides get an Error -8470 (SV-3).
 func (df *Definer) Remove(ctx context.Context, r broker.Ref) error {
 	if r.Kind == broker.KindQueue {
 		return df.DeletePlanned(ctx, broker.PurgePlan{Path: r.Name, Last: model.AnyNumber}, false)
@@ -52,12 +53,14 @@ func (df *Definer) Remove(ctx context.Context, r broker.Ref) error {
 	return df.remove(ctx, r, func(*plan) {})
 }
 
-// DeleteQueue implements model.QueueAdmin.
+// DeleteQueue removes a queue, its sub-queues and all their messages, and hosts that serve it do not recreate it. ErrInUse names the
+// definitions that refer to it. The event queue_deleted records who did it.
 func (df *Definer) DeleteQueue(ctx context.Context, name string) error {
 	return df.DeletePlanned(ctx, broker.PurgePlan{Path: name, Last: model.AnyNumber}, true)
 }
 
-// DeletePlanned implements model.QueueAdmin.
+// DeletePlanned is a conditional DeleteQueue. It returns ErrQueueInUse and changes nothing if messages arrived since PlanPurge, or if
+// a receiver holds messages and held is false.
 func (df *Definer) DeletePlanned(ctx context.Context, seen broker.PurgePlan, held bool) error {
 	seen.Path = broker.EntityName(seen.Path)
 	return df.remove(ctx, broker.Ref{Kind: broker.KindQueue, Name: seen.Path}, func(p *plan) {

@@ -175,7 +175,7 @@ func (sc *Schedules) store(ctx context.Context, prefix, lastWriter, version stri
 	return true, nil
 }
 
-// Schedules implements model.EntityAdmin.
+// Schedules returns the schedules that were applied, not those set at run time, with their last and next runs, sorted by name.
 func (sc *Schedules) Schedules(ctx context.Context) ([]broker.ScheduleInfo, error) {
 	if err := sc.dir.Load(ctx); err != nil {
 		return nil, err
@@ -183,7 +183,7 @@ func (sc *Schedules) Schedules(ctx context.Context) ([]broker.ScheduleInfo, erro
 	return sc.registry.Describe(ctx, slices.Sorted(slices.Values(sc.dir.Now().Names(broker.KindSchedule))))
 }
 
-// PauseSchedule implements model.EntityAdmin.
+// PauseSchedule pauses or resumes a schedule. A pause survives later applies. A resumed schedule continues with its next run time.
 func (df *Definer) PauseSchedule(ctx context.Context, name string, paused bool) error {
 	r := broker.Ref{Kind: broker.KindSchedule, Name: name}
 	if err := df.dir.Load(ctx); err != nil {

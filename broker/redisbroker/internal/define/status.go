@@ -24,7 +24,7 @@ func NewStatus(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory) *Status
 	return &Status{hub: hub, conn: conn, dir: dir}
 }
 
-// SetStatus implements model.QueueAdmin.
+// SetStatus sets a queue's status. Turning it active restarts the poison counters from 0 (PM-4).
 func (st *Status) SetStatus(ctx context.Context, name string, s broker.QueueStatus) error {
 	if _, err := st.dir.QueueEntry(ctx, name); err != nil {
 		return err

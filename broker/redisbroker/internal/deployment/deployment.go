@@ -127,9 +127,9 @@ func (ds *Deployments) ChangeDeployment(ctx context.Context, was, to model.Deplo
 // maxTogetherBytes bounds the records that one script writes: 32 KiB for each plugin of the largest release.
 const maxTogetherBytes = 16 << 20
 
-// ChangeTogether replaces those of read that changed has, by plugin, in one step. If any of read is stale, even one that is to stay, it changes
+// ChangeDeployments replaces those of read that changed has, by plugin, in one step. If any of read is stale, even one that is to stay, it changes
 // nothing and returns ErrDeployedMeanwhile. Each plugin must be in read once.
-func (ds *Deployments) ChangeTogether(ctx context.Context, read []model.Deployment, changed map[string]model.Deployment) (err error) {
+func (ds *Deployments) ChangeDeployments(ctx context.Context, read []model.Deployment, changed map[string]model.Deployment) (err error) {
 	var all []any
 	var size int
 	for _, was := range read {

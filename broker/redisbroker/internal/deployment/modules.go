@@ -149,7 +149,7 @@ func (u upload) noRoom(detail string) error {
 		english.Bytes(int64(len(u.code))), detail)
 }
 
-// UploadBytes returns the size of the modules that are being uploaded, or were uploaded and are not in use.
+// UploadBytes returns the size of the modules that are being uploaded, or were uploaded and never deployed.
 func (ds *Deployments) UploadBytes(ctx context.Context) (bytes int64, err error) {
 	const op, mostUploads = "measure the uploads of modules", 1000
 	rdb := ds.conn.Redis()

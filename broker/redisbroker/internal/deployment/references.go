@@ -16,8 +16,8 @@ import (
 
 const modulesPerTrip = 500
 
-// References follows the versions of all plugins and workflows to their content. On a Cluster, a node can lose that while they remain.
-func (ds *Deployments) References(ctx context.Context) ([]model.ModuleReference, error) {
+// ModuleReferences follows the versions of all plugins and workflows to their content. On a Cluster, a node can lose that while they remain.
+func (ds *Deployments) ModuleReferences(ctx context.Context) ([]model.ModuleReference, error) {
 	all, err := ds.listReferences(ctx)
 	if err != nil {
 		return nil, err
@@ -124,8 +124,8 @@ func (ds *Deployments) withMissingChunks(ctx context.Context, digests []string) 
 	return suspects, nil
 }
 
-// Restore stores a lost module again. Without its key, its count of uses is gone too, and only a deploy can bring it back.
-func (ds *Deployments) Restore(ctx context.Context, code []byte) (isRestored bool, err error) {
+// RestoreModule stores a lost module again. Without its key, its count of uses is gone too, and only a deploy can bring it back.
+func (ds *Deployments) RestoreModule(ctx context.Context, code []byte) (isRestored bool, err error) {
 	if h, err := ds.readHead(ctx, digestOf(code)); err != nil || !h.exists {
 		return false, err
 	}

@@ -15,7 +15,9 @@ import (
 	"parley/internal/model"
 )
 
-// CommitDead implements model.DeadLetters.
+// CommitDead atomically removes the dead letter m and applies effects, which a handler staged when it ran on m and on state, its group's state, outside
+// any reader. Effects on single messages are rejected. It returns ErrUnknownMessage and ErrMessageHeld as DeleteMessage does, ErrGroupLocked if a reader
+// holds the group or has changed its state, or an effect's error.
 func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Message, state broker.GroupState, effects []model.Effect) error {
 	queue := broker.ParsePath(path).Entity
 	if _, err := ds.dir.QueueEntry(ctx, queue); err != nil {

@@ -13,7 +13,7 @@ import (
 	"parley/internal/model"
 )
 
-// SessionState implements model.Sessions.
+// SessionState returns the state of a session, key → value; it is empty when there is none.
 func (ds *Dialogs) SessionState(ctx context.Context, queue, session string) (broker.GroupState, error) {
 	if _, err := ds.dir.QueueEntry(ctx, queue); err != nil {
 		return nil, err
@@ -21,7 +21,7 @@ func (ds *Dialogs) SessionState(ctx context.Context, queue, session string) (bro
 	return ds.GroupState(ctx, ds.conn.Keys().Prefix(queue), record.SessionGroup(session))
 }
 
-// SessionsWithState scans the keys of a queue, unless it has never had state.
+// SessionsWithState counts the sessions of a queue that have state. Unlike Sessions, it reads no messages.
 func (ds *Dialogs) SessionsWithState(ctx context.Context, queue string) (int64, error) {
 	prefix := ds.conn.Keys().Prefix(queue)
 	meta, err := ds.conn.Redis().HMGet(ctx, prefix+"meta", "hasstate").Result()
@@ -77,7 +77,8 @@ func (ds *Dialogs) GroupState(ctx context.Context, prefix, lock string) (broker.
 	return state, nil
 }
 
-// SetSessionState implements model.Sessions.
+// SetSessionState atomically updates keys of a session's state; a nil value deletes the key. It returns ErrGroupLocked if a reader holds the session,
+// and ErrMessageSize if the keys and values together exceed the queue's message size limit.
 func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, change broker.GroupState) error {
 	e, err := ds.dir.QueueEntry(ctx, queue)
 	if err != nil {

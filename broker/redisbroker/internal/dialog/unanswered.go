@@ -18,7 +18,8 @@ import (
 // maxRequests is how far an initiator's sends may be ahead of its replies. One that sends more is streaming.
 const maxRequests = 3
 
-// UnansweredRequests is redisbroker.Broker.UnansweredRequests.
+// UnansweredRequests is one step of a scan over the conversations of a queue, which starts and ends with the cursor 0. Given handles, it examines
+// only those. It returns the requests from before that time. Initiators with a timer, and those that only send, are left out.
 func (ds *Dialogs) UnansweredRequests(ctx context.Context, queue string, before time.Time, cursor uint64, handles []string) (found []model.UnansweredRequest, next uint64, err error) {
 	defer func() { err = ds.conn.Fault("look for unanswered requests of queue "+queue, err) }()
 	if len(handles) == 0 {
@@ -190,7 +191,7 @@ func (ds *Dialogs) withIdleTargets(ctx context.Context, farQueue string, initiat
 	return found, err
 }
 
-// BusyGroups is redisbroker.Broker.BusyGroups. It scans because nothing lists the conversations of a group.
+// BusyGroups is one step of such a scan too. Of the wanted groups, it returns those in which a conversation awaits a reply, or has a message or a timer.
 func (ds *Dialogs) BusyGroups(ctx context.Context, queue string, cursor uint64, isWanted func(group string) bool) (busy []string, next uint64, err error) {
 	defer func() { err = ds.conn.Fault("read the conversations of queue "+queue, err) }()
 	open, next, err := ds.scanOpen(ctx, queue, cursor)

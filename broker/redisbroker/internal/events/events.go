@@ -75,7 +75,8 @@ func parsePlace(id string) (place, error) {
 	return p, nil
 }
 
-// Events implements model.EventReader.
+// Events calls yield with each event that matches q, oldest first, until it returns false. About 10,000 are kept per queue. Resuming with After
+// set to the last ID neither skips nor repeats events. Deleting a queue emits an event and deletes the queue's earlier events.
 func (es *Events) Events(ctx context.Context, q broker.EventQuery, yield func(broker.Event) bool) error {
 	var after place
 	if q.After != "" {
@@ -112,8 +113,8 @@ func (es *Events) Events(ctx context.Context, q broker.EventQuery, yield func(br
 	return err
 }
 
-// Cursor returns an ID that precedes the events from now on and follows those of earlier milliseconds.
-func (es *Events) Cursor(ctx context.Context) (string, error) {
+// EventCursor returns an ID that precedes the events from now on and follows those of earlier milliseconds.
+func (es *Events) EventCursor(ctx context.Context) (string, error) {
 	now, _, err := es.settledTime(ctx)
 	return place{ms: now - 1, n: math.MaxUint64}.String(), err
 }

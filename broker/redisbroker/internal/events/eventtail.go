@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // Tail caches the newest events for all followers in this process: the first one notified reads for all. It is complete between two times on
@@ -141,7 +141,7 @@ func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, 
 				return nil
 			}
 		}
-		server.PauseFor(ctx, rest)
+		sleep.For(ctx, rest)
 	}
 }
 

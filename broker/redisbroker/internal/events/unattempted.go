@@ -33,7 +33,9 @@ const (
 // Exporter takes some notes. After an error they stay in Redis.
 type Exporter = func(context.Context, []broker.Event) error
 
-// ExportUnattempted passes those notes to export as they come, and then removes them, until ctx ends.
+// ExportUnattempted passes the dead letters that no attempt has made, such as expired messages, to export until ctx ends. Only one of the namespace's
+// callers has each at a time, and it stays in Redis until export has returned nil. Its fields are reason, message_id and traceparent; or only omitted,
+// the number of those beyond what Redis keeps.
 func (es *Events) ExportUnattempted(ctx context.Context, export Exporter) {
 	var mu sync.Mutex
 	noted, changed := map[string]bool{}, make(chan struct{}, 1) // key prefixes; "" stands for all

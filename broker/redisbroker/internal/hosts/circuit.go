@@ -7,7 +7,7 @@ import (
 	"parley/internal/model"
 )
 
-// ReportCircuit implements model.CircuitReporter.
+// ReportCircuit writes the event circuit_opened or circuit_closed.
 func (hs *Hosts) ReportCircuit(ctx context.Context, c model.CircuitChange) error {
 	event := []any{"type", "circuit_closed", "queue", record.Escape(c.Queue)}
 	if c.Open {

@@ -29,7 +29,8 @@ func (hs *Hosts) ReportDatabase(ctx context.Context, r model.DatabaseReport) (er
 	return hs.conn.Fault("report on database "+r.Name, err)
 }
 
-// NamespaceIdentity returns the random name of this copy of the namespace, which it makes if there is none.
+// NamespaceIdentity returns a random name that distinguishes this namespace from one of the same name on another server. A flush changes
+// it, and so does another server process: a restart, a failover or a copy.
 func (hs *Hosts) NamespaceIdentity(ctx context.Context) (string, error) {
 	const field = "" // no database has that name
 	reply, err := hs.conn.Repeat(ctx, "database_field", hs.conn.Keys().Key("version"), "", field, rand.Text(), record.Flag(true))
@@ -37,14 +38,14 @@ func (hs *Hosts) NamespaceIdentity(ctx context.Context) (string, error) {
 	return identity, hs.conn.Fault("read the identity of the namespace", err)
 }
 
-// ReportLostReceipts emits the event receipts_lost.
+// ReportLostReceipts emits the event receipts_lost: a queue has lost receipts that the database no longer has, the last applied at appliedAt.
 func (hs *Hosts) ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error {
 	err := hs.conn.NamespaceEvent(ctx, "type", "receipts_lost", "queue", record.Escape(queue), "database", record.Escape(database),
 		"until", appliedAt.UTC().Format(time.RFC3339))
 	return hs.conn.Fault("report the lost receipts of queue "+queue, err)
 }
 
-// Databases returns the recent reports, sorted by name.
+// Databases returns the reports that hosts made in the last five minutes, sorted by name.
 func (hs *Hosts) Databases(ctx context.Context) ([]model.DatabaseReport, error) {
 	key := hs.conn.Keys().Key("databases")
 	stored, err := hs.conn.Redis().HGetAll(ctx, key).Result()

@@ -18,14 +18,14 @@ func (hs *Hosts) settingsKey(name string) string {
 const writeSettings = `redis.call('DEL', KEYS[1])
 return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])`
 
-// PublishSettings stores a host's description of its config file.
-func (hs *Hosts) PublishSettings(ctx context.Context, name, text string, ttl time.Duration) error {
+// PublishHostSettings stores a host's description of its config file, for package server. The form of text is internal.
+func (hs *Hosts) PublishHostSettings(ctx context.Context, name, text string, ttl time.Duration) error {
 	err := hs.conn.Redis().Eval(ctx, writeSettings, []string{hs.settingsKey(name)}, text, ttl.Milliseconds()).Err()
 	return hs.conn.Fault("publish the settings of host "+name, err)
 }
 
-// Settings returns the text of each live host, or "" if it has published none.
-func (hs *Hosts) Settings(ctx context.Context) (map[string]string, error) {
+// HostSettings returns the text of PublishHostSettings for each live host, or "" if it has published none.
+func (hs *Hosts) HostSettings(ctx context.Context) (map[string]string, error) {
 	live, err := hs.LiveNames(ctx, nil)
 	if err != nil || len(live) == 0 {
 		return nil, err

@@ -21,7 +21,7 @@ type WorkerReport struct {
 	IsOnline            bool // its next request is not overdue
 }
 
-// ListWorkers returns the reports that have not expired, by queue and name.
+// ListWorkers returns what NoteWorker has recorded on any host, by queue and name.
 func (hs *Hosts) ListWorkers(ctx context.Context) (workers []WorkerReport, err error) {
 	_, key, _ := hs.workerKeys()
 	reports := map[string]string{}

@@ -38,7 +38,7 @@ func (hs *Hosts) workerKeys() (expiries, reports, byQueue string) {
 	return keys.Key("hosts:workers"), keys.Key("hosts:worker_reports"), keys.Key("hosts:queue_workers")
 }
 
-// NoteWorker does not wait for Redis.
+// NoteWorker records a worker's request. It does not wait for Redis: notes are written in the background, once a second.
 func (hs *Hosts) NoteWorker(note workernote.Note) {
 	id, pending, now := record.Escape(note.Queue)+"|"+record.Escape(note.Name), &hs.workers, time.Now()
 	pending.mu.Lock()

@@ -14,7 +14,9 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// ClaimIncreases implements Broker.ClaimIncreases.
+// ClaimIncreases returns by how much each of a queue's totals has grown since any client of the namespace last claimed it, so that their claims add up
+// to the growth. The totals are those of the reading q, under names of the caller's choice. What had happened before the namespace's first claim is left out.
+// With a nil q it claims nothing, but can be that first claim.
 func (qs *Queues) ClaimIncreases(ctx context.Context, q *broker.QueueInfo, totals map[string]int64) (map[string]int64, error) {
 	const what = "claim the increases of a queue's totals"
 	first, err := qs.firstClaim(ctx)

@@ -11,7 +11,9 @@ import (
 	"parley/broker/redisbroker/internal/server"
 )
 
-// List implements model.DeadLetters: by number through the index, so that every page costs the same.
+// List returns up to max dead letters with sequence numbers ≥ from, ascending. Sequence numbers are those the messages
+// had in their source entity.
+// It reads by sequence number through the index, so that every page costs the same.
 func (ms *Messages) List(ctx context.Context, path string, from int64, limit int) ([]broker.Message, error) {
 	bodies := compressedBodies{}
 	msgs, err := ms.listStored(ctx, path, from, limit, bodies)

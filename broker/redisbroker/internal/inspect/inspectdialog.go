@@ -67,8 +67,8 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 	return sides, err
 }
 
-// InspectInitiator is InspectDialog, without messages, for the conversation with that id whose initiator is on that queue.
-func (c *Conversations) InspectInitiator(ctx context.Context, queue, id string) ([]broker.DialogSide, error) {
+// InspectWorkflowDialog is InspectDialog for a conversation that a workflow of that queue has begun. It lists no messages, and searches no other queue.
+func (c *Conversations) InspectWorkflowDialog(ctx context.Context, queue, id string) ([]broker.DialogSide, error) {
 	entry, err := c.dir.QueueEntry(ctx, queue)
 	if err != nil {
 		return nil, err

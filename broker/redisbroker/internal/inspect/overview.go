@@ -19,7 +19,8 @@ import (
 // QueuesTogether is how many queues are read in one round trip.
 const QueuesTogether = 500
 
-// EachQueue implements model.QueueLister.
+// EachQueue calls yield for every queue in name order until it returns false. It reads all of them in a few round trips. An error
+// reading one queue is passed with its name and does not affect the others. Queues deleted meanwhile are omitted.
 func (qs *Queues) EachQueue(ctx context.Context, yield func(name string, q broker.QueueInfo, err error) bool) error {
 	names, err := qs.dir.QueueNames(ctx)
 	if err != nil {

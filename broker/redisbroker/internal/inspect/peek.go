@@ -40,7 +40,8 @@ func (ms *Messages) Peek(ctx context.Context, path string, from int64, limit int
 	return msgs, err
 }
 
-// PeekEach passes the messages of Peek to visit until it returns false, and decompresses them one at a time.
+// PeekEach passes the messages that Peek would return to visit, until it returns false. It decompresses one body at a time, so it needs
+// far less memory than Peek for a page of large compressed messages.
 func (ms *Messages) PeekEach(ctx context.Context, path string, from int64, limit int, visit func(*broker.Message) bool) error {
 	bodies := compressedBodies{}
 	msgs, err := ms.peekStored(ctx, path, from, limit, bodies)

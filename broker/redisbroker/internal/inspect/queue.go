@@ -28,7 +28,7 @@ func NewQueues(conn *conn.Client, dir *catalog.Directory, promoter *promote.Prom
 	return &Queues{conn: conn, dir: dir, promoter: promoter, messages: messages}
 }
 
-// Queue implements model.QueueAdmin.
+// Queue returns one queue, or ErrUnknownEntity.
 func (qs *Queues) Queue(ctx context.Context, name string) (broker.QueueInfo, error) {
 	if sub := broker.ParsePath(name); sub.Sub != broker.SubNone {
 		name = sub.Entity

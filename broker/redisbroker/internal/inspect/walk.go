@@ -17,7 +17,9 @@ const (
 	passedBytes    = 4 << 20 // bodies that the heads script scans per call, and bodies fetched per read
 )
 
-// WalkDead implements model.ManyDeadLetters. It reads headers a page at a time through the sequence number index, and then the bodies of the
+// WalkDead calls each for the dead letters that w selects, in sequence number order, until each returns false. One removed meanwhile may be
+// missed; none is visited twice. It returns ErrUnknownEntity for an unknown path.
+// It reads headers a page at a time through the sequence number index, and then the bodies of the
 // selected ones.
 func (ms *Messages) WalkDead(ctx context.Context, path string, w model.DeadLetterWalk, each func(*broker.Message) bool) error {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)

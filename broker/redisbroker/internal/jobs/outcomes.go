@@ -11,7 +11,8 @@ import (
 	"parley/broker/redisbroker/internal/record"
 )
 
-// LatestOutcomes is redisbroker.Broker.LatestOutcomes.
+// LatestOutcomes returns the completed and the failed among the last limit jobs that have ended, the latest first. They have only Status,
+// FinishedAt and the SequenceNumber of their start, by which ListJobs orders them.
 func (js *Jobs) LatestOutcomes(ctx context.Context, queue string, limit int) ([]broker.Job, error) {
 	entries, err := js.conn.Redis().LRange(ctx, js.conn.Keys().Prefix(queue)+layout.KeyFinished, int64(-limit), -1).Result()
 	jobs := make([]broker.Job, 0, len(entries))
@@ -26,7 +27,7 @@ func (js *Jobs) LatestOutcomes(ctx context.Context, queue string, limit int) ([]
 	return jobs, js.conn.Fault("read the finished jobs of "+queue, err)
 }
 
-// WaitingJob is redisbroker.Broker.WaitingJob.
+// WaitingJob returns the waiting workflow that has so many newer ones. It is zero if fewer wait.
 func (js *Jobs) WaitingJob(ctx context.Context, queue string, newer int) (broker.Job, error) {
 	found, err := js.conn.Redis().ZRange(ctx, js.conn.Keys().Prefix(queue)+layout.KeyIndex+layout.IndexWaiting, int64(newer), int64(newer)).Result()
 	if err != nil || len(found) == 0 {

@@ -51,7 +51,7 @@ func (js *Jobs) JobWithInput(ctx context.Context, queue, id, uid string) (broker
 	return job, err
 }
 
-// RerunJob starts the finished job with that uid again, and returns the new job.
+// RerunJob starts the finished job with that uid again from its kept input, and returns the new job.
 func (js *Jobs) RerunJob(ctx context.Context, queue, id, uid string, rerun model.JobRerun) (broker.Job, error) {
 	return js.rerun(ctx, queue, id, uid, rerun, nil)
 }

@@ -147,7 +147,7 @@ func (js *Jobs) beginScan(ctx context.Context, s *scan, status broker.JobStatus)
 	return read
 }
 
-// SearchJobs returns one page of the jobs that match, newest first.
+// SearchJobs returns one page of the jobs that match, newest first. It examines a bounded number, so a short page need not be the last.
 func (js *Jobs) SearchJobs(ctx context.Context, search model.JobSearch) (model.JobPage, error) {
 	page, _, err := js.Search(ctx, Search{JobSearch: search})
 	return page, err

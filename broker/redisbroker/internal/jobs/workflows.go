@@ -117,7 +117,7 @@ func (js *Jobs) PinJob(ctx context.Context, queue, uid, position, digest string)
 	return answer == "MOVED", nil
 }
 
-// DropJobCalls mails a request of package workflow to the host of a job.
+// DropJobCalls asks the host of a workflow to move it to the deployed version without calls that never completed. Package admin plans the request.
 func (js *Jobs) DropJobCalls(ctx context.Context, queue, uid, request string) error {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {

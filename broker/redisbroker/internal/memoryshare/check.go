@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -130,10 +131,7 @@ func (c *checker) countAndDecide(r *round, nodes map[string]model.ServerMemory, 
 // measure makes a new survey, and returns the nodes as they are after it.
 func (c *checker) measure(ctx context.Context) (map[string]model.ServerMemory, error) {
 	if c.last != nil {
-		select {
-		case <-time.After(time.Until(c.last.at.Add(pauseBeforeAny * c.last.took))):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, time.Until(c.last.at.Add(pauseBeforeAny*c.last.took)))
 	}
 	began := time.Now()
 	queues, unmeasured := c.queues.Usage(ctx, inspect.QuickSample)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"parley/broker/redisbroker/internal/conn"
-	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -53,5 +53,5 @@ func (p *Pace) Yield(ctx context.Context, c *conn.Client, prefix string) {
 	busy := max(p.lastCall-p.roundTrip, 1)
 	fitting := float64(p.Limit()) * min(float64(burstCallTime)/float64(busy), 2)
 	p.limit = min(max(int(fitting), DueLeast), DueAtOnce)
-	server.PauseFor(ctx, min(busy, longestYield))
+	sleep.For(ctx, min(busy, longestYield))
 }

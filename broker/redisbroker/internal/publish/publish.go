@@ -10,7 +10,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // Publisher fans out the messages of topics.
@@ -114,7 +114,7 @@ func (p *Publisher) store(ctx context.Context, name string, call func(*topic) ([
 		if left <= 0 {
 			return nil, broker.ErrRulesChanging.With("the subscriptions or rules of topic %q are being changed since %v; nothing was stored. If nobody does so now, an apply was cut short: apply its file again", name, rulesPatience)
 		}
-		if server.PauseFor(ctx, pause); ctx.Err() != nil {
+		if sleep.For(ctx, pause); ctx.Err() != nil {
 			return nil, fmt.Errorf("send to topic %q: nothing is stored: %w", name, ctx.Err())
 		}
 		left -= pause

@@ -70,8 +70,8 @@ func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, so
 	return record.ParseLock(lock.Val()).Holder == reader, applied, nil
 }
 
-// Forget implements model.Receipts.ForgetReceipts.
-func (rs *Receipts) Forget(ctx context.Context, queue, source string, before time.Time) error {
+// ForgetReceipts implements model.Receipts.ForgetReceipts.
+func (rs *Receipts) ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error {
 	for {
 		reply, err := rs.conn.Repeat(ctx, "forget_receipts", rs.conn.Keys().Prefix(queue)+"meta", "", source, before.UnixMilli(), record.BudgetEntries)
 		if dropped, _ := reply.(int64); err != nil || dropped < record.BudgetEntries {

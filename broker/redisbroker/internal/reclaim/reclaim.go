@@ -11,6 +11,7 @@ import (
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // Levels, in percent of maxmemory.
@@ -131,9 +132,7 @@ func (r *Reclaimer) awaitRoom(ctx context.Context, prefixes []string, percent in
 		if err != nil || result.moreIn == 0 {
 			return result.hasRoom, err
 		}
-		select {
-		case <-time.After(max(result.moreIn, minWait)):
-		case <-ctx.Done():
+		if !sleep.For(ctx, max(result.moreIn, minWait)) {
 			return false, ctx.Err()
 		}
 	}

@@ -72,9 +72,9 @@ func (r *Registry) NamesOn(ctx context.Context, queues []string, after string, l
 	return names, nil
 }
 
-// Page returns the first limit schedules whose names sort later than after, including those of config files, and the next page's cursor,
-// or "". include selects them by their queue; nil takes all.
-func (r *Registry) Page(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
+// SchedulePage returns up to limit schedules of both kinds whose names sort later than the cursor after, and the next page's cursor (""
+// on the last page). include selects schedules by their queue; nil takes all.
+func (r *Registry) SchedulePage(ctx context.Context, after string, limit int, include func(queue string) bool) (page []broker.ScheduleInfo, next string, err error) {
 	if limit < 1 {
 		return nil, "", broker.ErrInvalid.With("a page has at least 1 schedule, not %d", limit)
 	}
@@ -105,8 +105,8 @@ func (r *Registry) Page(ctx context.Context, after string, limit int, include fu
 	return slices.DeleteFunc(page, func(s broker.ScheduleInfo) bool { return !include(s.Queue) }), next, err // it may have moved meanwhile
 }
 
-// Get returns one schedule of either kind.
-func (r *Registry) Get(ctx context.Context, name string) (broker.ScheduleInfo, error) {
+// Schedule returns one schedule, from a config file or set at run time. Errors: broker.ErrUnknownEntity.
+func (r *Registry) Schedule(ctx context.Context, name string) (broker.ScheduleInfo, error) {
 	if err := r.dir.Load(ctx); err != nil {
 		return broker.ScheduleInfo{}, err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // A failover on a Cluster can lose a write to the registry but not to the queue, or the reverse. So both keep the sum of the digests of the
@@ -28,7 +28,7 @@ func (r *Registry) Mismatches(ctx context.Context, queues []string) ([]Mismatch,
 	if len(before) == 0 {
 		return nil, err
 	}
-	server.PauseFor(ctx, settleTime)
+	sleep.For(ctx, settleTime)
 	after, err := r.compare(ctx, queues)
 	return slices.DeleteFunc(after, func(m Mismatch) bool { return !slices.Contains(before, m) }), err
 }

@@ -9,8 +9,10 @@ import (
 	"parley/internal/text/english"
 )
 
-// Run sends one run of s now, and returns its planned time.
-func (r *Registry) Run(ctx context.Context, s *broker.ScheduleInfo) (time.Time, error) {
+// RunSchedule sends one run of s, a result of Schedule, now, even if it is paused. Its next run stays. It returns the run's planned time.
+// Errors: broker.ErrQueueDisabled; broker.ErrQueueInUse if it would overlap an unfinished run;
+// broker.ErrUnknownEntity if the schedule has left s.Queue.
+func (r *Registry) RunSchedule(ctx context.Context, s *broker.ScheduleInfo) (time.Time, error) {
 	flags := r.conn.Direct()
 	if s.Runtime {
 		flags += "r"

@@ -55,10 +55,15 @@ func (ss *Senders) SendWith(ctx context.Context, queue string, opt broker.SendOp
 	if opt.Signal != nil || opt.AsSignal != "" {
 		return ss.sendSignal(ctx, queue, opt, msgs)
 	}
-	return ss.sendWith(ctx, queue, opt, nil, msgs)
+	return ss.sendWith(ctx, queue, opt, nil, nil, msgs)
 }
 
-func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOptions, signal *broker.JobSignal, msgs []broker.Outgoing) (model.SendResult, error) {
+// SendCopy is SendWith for an operator's copy of a message, which keeps the properties that say where it came from.
+func (ss *Senders) SendCopy(ctx context.Context, queue string, opt broker.SendOptions, from origin.Properties, m broker.Outgoing) (model.SendResult, error) {
+	return ss.sendWith(ctx, queue, opt, nil, from, []broker.Outgoing{m})
+}
+
+func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOptions, signal *broker.JobSignal, from origin.Properties, msgs []broker.Outgoing) (model.SendResult, error) {
 	key, err := newIdempotency(&opt, msgs)
 	if err != nil || len(msgs) == 0 {
 		return model.SendResult{}, err
@@ -66,7 +71,7 @@ func (ss *Senders) sendWith(ctx context.Context, queue string, opt broker.SendOp
 	if key != nil && signal != nil && !opt.AnyContent {
 		key.fingerprint = broker.DeriveUID(key.fingerprint, signal.Name)
 	}
-	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, signal: signal, origin: origin.From(ctx)}
+	job := &sendJob{key: key, whileOff: opt.StoreWhileOff, owner: opt.JobOwner, signal: signal, origin: from}
 	receipts, err := ss.send(ctx, queue, job, msgs)
 	if key != nil && (errors.Is(err, broker.ErrQueueDisabled) || errors.Is(err, broker.ErrQuota)) && job.joined {
 		// The call was rejected as a whole. This job may be a repeat, which needs neither room nor an active queue.

@@ -28,7 +28,7 @@ func (ss *Senders) sendSignal(ctx context.Context, queue string, opt broker.Send
 	if err := ss.effects.CheckEffect(ctx, nil, &effect); err != nil {
 		return model.SendResult{}, err
 	}
-	sent, err := ss.sendWith(ctx, queue, opt, signal, msgs)
+	sent, err := ss.sendWith(ctx, queue, opt, signal, nil, msgs)
 	switch {
 	case errors.Is(err, broker.ErrUnknownStored) && opt.IdempotencyKey == "":
 		return sent, broker.ErrUnknownStored.With("job %q may have got the signal; an idempotency key makes a repeat safe", msgs[0].MessageID)

@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 // leastMajor is the oldest supported major version of Redis. Valkey's versions begin above it.
@@ -181,7 +182,7 @@ func (s *Server) patientLoading() func(ctx context.Context, call func() error) e
 			say.Do(func() {
 				s.Log("Redis is loading its data: waiting for it", "server", redact(s.opt.URL), "at_most", limit)
 			})
-			if PauseFor(ctx, loadingPoll); ctx.Err() != nil || time.Now().After(until) {
+			if sleep.For(ctx, loadingPoll); ctx.Err() != nil || time.Now().After(until) {
 				return broker.ErrUnreachable.With("Redis at %s is still loading its data after %v; try again when it has finished", redact(s.opt.URL), limit)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 // failure classifies a failed call.
@@ -113,7 +114,7 @@ type Pauses struct{ Tries int }
 // Wait waits before the next try, and reports false when ctx ended.
 func (p *Pauses) Wait(ctx context.Context) bool {
 	p.Tries++
-	PauseFor(ctx, min(time.Duration(p.Tries)*firstPause, lastPause))
+	sleep.For(ctx, min(time.Duration(p.Tries)*firstPause, lastPause))
 	return ctx.Err() == nil
 }
 
@@ -170,13 +171,3 @@ const (
 	// MaxCallTries is how often an unanswered call is tried.
 	MaxCallTries = 3
 )
-
-// PauseFor waits, no longer than ctx.
-func PauseFor(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"parley/internal/system/sleep"
 )
 
 // masterPoll is how often each Sentinel is asked for the master.
@@ -66,7 +68,7 @@ func (l *Line) pollSentinel(ctx context.Context, addr string) {
 	sentinel := l.sentinelAt(addr)
 	defer func() { _ = sentinel.Close() }()
 	known := ""
-	for PauseFor(ctx, masterPoll); ctx.Err() == nil; PauseFor(ctx, masterPoll) {
+	for sleep.For(ctx, masterPoll); ctx.Err() == nil; sleep.For(ctx, masterPoll) {
 		at, err := sentinel.GetMasterAddrByName(ctx, l.target.MasterName).Result()
 		if err != nil || len(at) != 2 {
 			continue // the master may be fine; if it is not, its own calls report that

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -67,7 +69,7 @@ func (s *Server) WatchReplicas(ctx, life context.Context, onLoss func(server str
 		m.awaited++ // the promoted replica may have left before this client could see it
 	}
 	go func() {
-		for PauseFor(life, probeEvery); life.Err() == nil; PauseFor(life, probeEvery) {
+		for sleep.For(life, probeEvery); life.Err() == nil; sleep.For(life, probeEvery) {
 			r.probeAll(life)
 		}
 	}()

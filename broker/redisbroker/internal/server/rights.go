@@ -258,7 +258,7 @@ func (h noticeDenials) ProcessPipelineHook(next redis.ProcessPipelineHook) redis
 // rightsEvery is how often WatchRights checks without a denial: a denied pub/sub notification fails no call, so it would go unnoticed.
 const rightsEvery = time.Minute
 
-// WatchRights implements broker.RightsWatcher.
+// WatchRights returns an error when Redis has revoked the permissions of this client, and nil when ctx ends.
 func (s *Server) WatchRights(ctx context.Context) error {
 	tick := time.NewTicker(rightsEvery)
 	defer tick.Stop()

@@ -23,8 +23,8 @@ const (
 	queuesPerTrip = 500
 )
 
-// Record implements model.History.
-func (h *History) Record(ctx context.Context) error {
+// RecordHistory implements model.History.
+func (h *History) RecordHistory(ctx context.Context) error {
 	now, err := h.now(ctx)
 	if err != nil {
 		return err

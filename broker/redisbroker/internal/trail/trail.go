@@ -17,7 +17,7 @@ import (
 	"parley/internal/model"
 )
 
-// Trail implements model.Trail. Each queue has a stream of its steps, in the slot of its other keys, that expires after a long time without
+// Trail stores the recent history of messages. Each queue has a stream of its steps, in the slot of its other keys, that expires after a long time without
 // additions.
 type Trail struct {
 	conn  *conn.Client
@@ -76,7 +76,7 @@ func (t *Trail) isOfDeletedPlugin(queue string, s *broker.Step) bool {
 // keptStepsOfPlugin is for a template's plugin, of which there may be thousands. So few need no trimming by age, since their stream expires.
 const keptStepsOfPlugin = 300
 
-// KeepSteps implements model.Trail.
+// KeepSteps appends steps to the trails of their queues. It is best effort: nothing depends on them.
 func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 	// XADD trims either by count or by age, so calls alternate between the two.
 	byAge := t.calls.Add(1)%2 == 0
@@ -127,7 +127,7 @@ func (t *Trail) KeepSteps(ctx context.Context, steps []broker.Step) error {
 // readSteps is how many entries one call reads.
 const readSteps = 1000
 
-// Steps implements model.Trail.
+// Steps calls yield with the steps of all queues since then, those of a queue in their order, until it returns false.
 func (t *Trail) Steps(ctx context.Context, since time.Time, yield func(*broker.Step) bool) error {
 	queues, err := t.dir.QueueNames(ctx)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -57,7 +58,7 @@ func (t *Transmitter) drainStream(ctx context.Context, prefix, target string) er
 			return err
 		}
 		if next != promote.AtOnce {
-			server.PauseFor(ctx, drainPoll)
+			sleep.For(ctx, drainPoll)
 		}
 	}
 	return nil

@@ -35,7 +35,7 @@ func (rc *Receiver) recall(ctx context.Context, prefix, path string, opt *model.
 			args = append(args, n, q.Free[i])
 		}
 		v, err := rc.conn.Run(ctx, "recall", prefix+"meta", args...)
-		d, reply, err := rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, rc.dir.DecodeInto, v, err)
+		d, reply, err := rc.deliveries(ctx, prefix, path, opt.Process, opt.Lock, q, tokens, rc.dir.DecodeInto, v, err)
 		for i := range d {
 			m := &d[i].Unit.Messages[0]
 			m.WaitingSince = time.Time{} // it has waited for its receiver's choice, and not for a worker

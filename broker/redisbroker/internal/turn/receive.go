@@ -16,7 +16,6 @@ import (
 	"parley/broker/redisbroker/internal/server"
 	"parley/broker/redisbroker/internal/wake"
 	"parley/internal/model"
-	"parley/internal/model/workernote"
 )
 
 // Receiver delivers messages under lock tokens, and settles them.
@@ -40,7 +39,9 @@ func NewReceiver(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, repli
 // maxTokens is how many messages one call of a script delivers or settles, so that none holds the server for long.
 const maxTokens = 256
 
-// Receive implements model.Receiver.
+// Receive takes messages of path (a queue or a sub-queue), each under a token of its own, and waits up to opt.Wait for the
+// first. An empty result is no error. Errors: ErrQueueDisabled (at once, also while waiting), ErrUnknownEntity,
+// ErrUnknownGroup, ErrUnknownConversation, ErrUnreachable.
 func (rc *Receiver) Receive(ctx context.Context, path string, opt model.ReceiveOptions) ([]model.Delivery, error) {
 	return rc.receive(ctx, path, wanted{ReceiveOptions: opt})
 }
@@ -185,7 +186,7 @@ func (rc *Receiver) receiveMany(ctx context.Context, prefix, path, group string,
 		messages -= len(d)
 		groups -= countGroups(d)
 		// Waiting suspects can come back as fast as they are set aside, and the locks of out would expire meanwhile.
-		keepsWorkerWaiting := len(d) == 0 && len(out) > 0 && workernote.Process(ctx) != ""
+		keepsWorkerWaiting := len(d) == 0 && len(out) > 0 && opt.Process != ""
 		if err != nil || keepsWorkerWaiting || !reply.Again && len(d) < n {
 			break
 		}
@@ -211,11 +212,11 @@ func (rc *Receiver) receiveOnce(ctx context.Context, prefix, path, group string,
 	q := &Request{
 		Now: rc.conn.Now(), Direct: !rc.conn.Clustered(), Lease: opt.Lock.Milliseconds(), Most: groups, Top: opt.Top, Group: group, Conversation: opt.Conversation,
 		Client: record.Escape(rc.conn.Actor(ctx)), Workflows: opt.workflows, PromotedUntil: opt.promotedUntil,
-		ScreensSuspects: workernote.Process(ctx) != "", IsPrefetch: opt.IsPrefetch,
+		ScreensSuspects: opt.Process != "", IsPrefetch: opt.IsPrefetch,
 	}
 	tokens := q.tokens(n)
 	v, err := rc.conn.Run(ctx, "receive", prefix+"meta", q.Args(&ReceiveLayout)...)
-	return rc.deliveries(ctx, prefix, path, opt.Lock, q, tokens, messages, v, err)
+	return rc.deliveries(ctx, prefix, path, opt.Process, opt.Lock, q, tokens, messages, v, err)
 }
 
 // tokens offers n new lock tokens for messages, and returns them.
@@ -229,7 +230,7 @@ func (q *Request) tokens(n int) []string {
 }
 
 // deliveries parses v, a script's reply to q, into the deliveries under tokens and the rest of the reply.
-func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]model.Delivery, model.TurnReply, error) {
+func (rc *Receiver) deliveries(ctx context.Context, prefix, path, process string, lock time.Duration, q *Request, tokens []string, messages decode, v any, err error) ([]model.Delivery, model.TurnReply, error) {
 	if server.Infrastructure(err) {
 		if err := rc.giveBackTokens(ctx, prefix, lock, tokens); err != nil {
 			return nil, model.TurnReply{}, rc.conn.Fault("receive from "+path, err)
@@ -252,7 +253,7 @@ func (rc *Receiver) deliveries(ctx context.Context, prefix, path string, lock ti
 		_ = rc.giveBackTokens(ctx, prefix, lock, tokens) // if this fails too, the locks expire
 		return nil, model.TurnReply{}, err
 	}
-	r.process = workernote.Process(ctx)
+	r.process = process
 	r.screenSuspects(ctx, t, &rep, func(u *model.Unit) string { return record.TokenReader(tokens[u.Slot]) })
 	if len(r.aside) > 0 {
 		if err := rc.settleAside(ctx, prefix, tokens, r.aside); err != nil {
@@ -324,7 +325,8 @@ func (rc *Receiver) giveBackTokens(ctx context.Context, prefix string, lock time
 	return err
 }
 
-// Renew implements model.Receiver.
+// Renew sets the lock of token to now plus the queue's lock duration and returns when it ends. ErrLockLost is as for Settle. With ErrJobCancelled
+// the lock is renewed too, but not beyond MaxCancelledLock after the cancellation.
 func (rc *Receiver) Renew(ctx context.Context, path, token string) (time.Time, error) {
 	prefix, queue := rc.conn.Keys().PathPrefix(path)
 	e, err := rc.dir.QueueEntry(ctx, queue)

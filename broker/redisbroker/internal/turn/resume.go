@@ -12,6 +12,7 @@ import (
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // resume re-registers the reader under a new name after a call with an unknown outcome. It returns which units the reader still holds, and
@@ -46,7 +47,7 @@ func (r *Reader) resume(ctx context.Context, settle []model.Settlement) (map[uin
 		if !server.Infrastructure(err) || cctx.Err() != nil {
 			return nil, nil, err
 		}
-		server.PauseFor(cctx, time.Duration(min(try, 10))*50*time.Millisecond)
+		sleep.For(cctx, time.Duration(min(try, 10))*50*time.Millisecond)
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 	"parley/internal/model"
 )
 
-// Settle implements model.Receiver. Any client with the token may settle (RM-8).
+// Settle ends the delivery with that token. ErrLockLost: it was settled already, or its lock has expired.
+// Any client with the token may settle (RM-8).
 func (rc *Receiver) Settle(ctx context.Context, path, token string, s model.Settlement) (model.SettleResult, error) {
 	res, err := rc.SettleMany(ctx, path, []model.TokenSettlement{{Token: token, Settlement: s}})
 	if err != nil {
@@ -22,7 +23,8 @@ func (rc *Receiver) Settle(ctx context.Context, path, token string, s model.Sett
 	return res[0], res[0].Err
 }
 
-// SettleMany implements model.Receiver.
+// SettleMany settles many deliveries independently, in linear time. Results are in input order, each with its own error such as ErrLockLost. If the
+// call fails, only the first results are returned, and the outcome of the rest is unknown.
 func (rc *Receiver) SettleMany(ctx context.Context, path string, many []model.TokenSettlement) ([]model.SettleResult, error) {
 	return rc.SettleManyOn(ctx, anyServer, path, many)
 }

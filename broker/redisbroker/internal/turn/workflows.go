@@ -15,11 +15,13 @@ import (
 )
 
 // ReceiveWorkflows is Receive for a worker that runs the jobs of a queue as workflows.
-func (rc *Receiver) ReceiveWorkflows(ctx context.Context, queue string, most int, wait time.Duration) ([]model.Delivery, error) {
-	return rc.receive(ctx, queue, wanted{ReceiveOptions: model.ReceiveOptions{Max: most, Wait: wait}, workflows: true})
+func (rc *Receiver) ReceiveWorkflows(ctx context.Context, queue, process string, most int, wait time.Duration) ([]model.Delivery, error) {
+	return rc.receive(ctx, queue, wanted{ReceiveOptions: model.ReceiveOptions{Max: most, Wait: wait, Process: process}, workflows: true})
 }
 
-// Checkpoint applies effects, of which one is an EffectJournal, if the journal has not changed since d was read.
+// Checkpoint applies the effects of a workflow's commit, and leaves its message locked. output is "commit" or "discard" to end the attempt that
+// writes the job's output. It returns ErrLockLost if the lock is lost, and ErrJobCancelled or ErrJobStatus if the journal has changed since d.
+// predicted means that d was computed instead of read; then mail, a cancel, an upgrade or a paused queue also give ErrJobStatus.
 func (rc *Receiver) Checkpoint(ctx context.Context, queue string, d model.Delivery, effects []model.Effect, output string, predicted bool) error {
 	journal := slices.IndexFunc(effects, func(e model.Effect) bool { return e.Kind == model.EffectJournal })
 	if journal < 0 {

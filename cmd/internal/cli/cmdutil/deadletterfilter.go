@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/internal/model"
+	"parley/internal/text/timestamp"
 )
 
 // DeadLetterFlags is the flags that choose dead letters: by when they died, by their properties, version and group.
@@ -35,14 +37,14 @@ func (s *DeadLetterFlags) GroupFlag(cmd *cobra.Command) {
 
 // Read compiles them before anything is asked of the broker.
 func (s *DeadLetterFlags) Read() (err error) {
-	if s.group != "" && !api.IsGroupID(s.group) {
+	if s.group != "" && !model.IsGroupID(s.group) {
 		return Usagef("--group must be a ten-digit group id such as 3f09a1c2d4 (see parley deadletter groups), got %q", s.group)
 	}
 	now := time.Now()
-	if s.Filter.Since, err = api.ParseTime("--since", s.since, now); err != nil {
+	if s.Filter.Since, err = timestamp.ParseTime("--since", s.since, now); err != nil {
 		return err
 	}
-	if s.Filter.Until, err = api.ParseTime("--until", s.until, now); err != nil {
+	if s.Filter.Until, err = timestamp.ParseTime("--until", s.until, now); err != nil {
 		return err
 	}
 	if !s.Filter.Until.IsZero() && !s.Filter.Until.After(s.Filter.Since) {

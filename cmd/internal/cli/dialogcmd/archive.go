@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
+	"parley/internal/text/timestamp"
 )
 
 const transcriptPage = 1000
@@ -35,8 +36,8 @@ A queue with archive_database needs -f or --remote. See parley docs dialogs.`,
 				return cmdutil.Usagef("--max must be at least 1, got %d", req.Max)
 			}
 			now := time.Now()
-			if req.Since, err = api.ParseTime("--since", since, now); err == nil {
-				req.Until, err = api.ParseTime("--until", until, now)
+			if req.Since, err = timestamp.ParseTime("--since", since, now); err == nil {
+				req.Until, err = timestamp.ParseTime("--until", until, now)
 			}
 			return err
 		},

@@ -21,6 +21,7 @@ import (
 	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/pluginbuild"
+	"parley/internal/system/sleep"
 )
 
 // devPoll is the pause between two polls of the files. A change counts at the second poll that sees it.
@@ -31,12 +32,7 @@ const devPoll = 100 * time.Millisecond
 
 // awaitPoll reports false when ctx ends.
 func awaitPoll(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(devPoll):
-		return true
-	}
+	return sleep.For(ctx, devPoll)
 }
 
 // devSource is a folder or module that one plugin or several are made of. It outlives the servers.

@@ -11,6 +11,7 @@ import (
 	"parley/internal/config"
 	"parley/internal/hidden/inclient"
 	"parley/internal/model/pending"
+	"parley/internal/system/sleep"
 	"parley/internal/workflow"
 )
 
@@ -93,7 +94,7 @@ func (d *developer) runClock(ctx context.Context) {
 // skipIdleTime jumps from timer to timer. After a pause it waits one poll more, so that a signal can follow the start of its job.
 func (d *developer) skipIdleTime(ctx context.Context, idle *idleness) {
 	pause, mayJump := idleClockPoll, false
-	for sleep(ctx, pause) {
+	for sleep.For(ctx, pause) {
 		var next time.Time
 		step, err := d.stepClock(ctx, idle, func(work []pending.Work) time.Duration {
 			next = idle.nextStop(work, d.now())
@@ -177,13 +178,4 @@ func (d *developer) isBuilding() bool {
 		}
 	}
 	return false
-}
-
-// sleep reports false when ctx ends.
-func sleep(ctx context.Context, duration time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(duration):
-	}
-	return ctx.Err() == nil
 }

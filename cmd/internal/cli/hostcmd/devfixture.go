@@ -22,6 +22,7 @@ import (
 	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 	"parley/internal/model/pending"
+	"parley/internal/system/sleep"
 )
 
 // advanceTimeout is how long one stop of the clock may last before the request fails.
@@ -82,7 +83,7 @@ func (d *developer) readAdvances(ctx context.Context, stdin io.Reader, atEnd fun
 func (d *developer) awaitFirstSweep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, advanceTimeout)
 	defer cancel()
-	for isAwaited := len(d.databases.URLs()) > 0; isAwaited && sleep(ctx, 10*busyClockPoll); {
+	for isAwaited := len(d.databases.URLs()) > 0; isAwaited && sleep.For(ctx, 10*busyClockPoll); {
 		holds, _ := inclient.Store(d.client).Fences().Holds(ctx) // the test's first call reports a broker that fails
 		reports, _ := inclient.Store(d.client).Databases(ctx)
 		isAwaited = len(reports) < len(d.databases.URLs()) // each sweep ends with one, and before the first the fence may have yet to rise
@@ -127,7 +128,7 @@ func (d *developer) advance(ctx context.Context, idle *idleness, request string)
 		return fmt.Errorf("give a duration of 0 or more, such as 24h, and at most 100 years in all; got %.40q", request)
 	}
 	stoppedAt, mayRoundUp := time.Now(), left > 0
-	for pause := time.Duration(0); sleep(ctx, pause); {
+	for pause := time.Duration(0); sleep.For(ctx, pause); {
 		step, err := d.stepClock(ctx, idle, func(work []pending.Work) time.Duration {
 			next := idle.nextStop(work, d.now())
 			if next.IsZero() {

@@ -13,6 +13,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/internal/model"
 	"parley/internal/text/english"
+	"parley/internal/text/timestamp"
 )
 
 // searchFlags select jobs.
@@ -43,10 +44,10 @@ func (s *searchFlags) add(cmd *cobra.Command) {
 func (s *searchFlags) read(args []string) (err error) {
 	s.queue = cmp.Or(args...)
 	now := time.Now()
-	if s.filter.Since, err = api.ParseTime("--since", s.since, now); err != nil {
+	if s.filter.Since, err = timestamp.ParseTime("--since", s.since, now); err != nil {
 		return err
 	}
-	s.filter.Until, err = api.ParseTime("--until", s.until, now)
+	s.filter.Until, err = timestamp.ParseTime("--until", s.until, now)
 	s.filter.Condition = s.where.Condition
 	return cmp.Or(err, s.where.Check())
 }

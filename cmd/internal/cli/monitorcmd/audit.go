@@ -17,7 +17,7 @@ import (
 // AuditCommand returns parley audit, for a command that ends with it.
 func AuditCommand(d cmdutil.Deps) *cobra.Command { return commands(d).audit() }
 
-// audit calls model.Auditor: Audit only reads, Repair also mends.
+// audit calls the store's audit: Audit only reads, Repair also mends.
 func (g commands) audit() *cobra.Command {
 	var repair bool
 	cmd := &cobra.Command{

@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/term"
 	"parley/internal/text/english"
 	"parley/internal/text/near"
+	"parley/internal/text/timestamp"
 )
 
 // events keeps the id of the last event, with which the next call can go on.
@@ -43,7 +44,7 @@ comma-separated.`,
 					return cmdutil.Usagef("unknown event type %q; %s", t, near.Hint(t, types, "use one of "+strings.Join(types, ", ")))
 				}
 			}
-			q.Within, q.Since, err = api.ParsePastTime("--since", since, time.Now())
+			q.Within, q.Since, err = timestamp.ParsePastTime("--since", since, time.Now())
 			return err
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {

@@ -39,5 +39,5 @@ func versionText(m *api.HostMonitor) string {
 	case m.CanaryUnits+m.KeptUnits == 0:
 		return version + " (on trial: " + model.ShortDigest(m.OnTrial) + ")"
 	}
-	return fmt.Sprintf("%s failed %s (canary %s: %s)", version, api.Failures(m.KeptUnits, m.KeptFailed), model.ShortDigest(m.OnTrial), api.Failures(m.CanaryUnits, m.CanaryFailed))
+	return fmt.Sprintf("%s failed %s (canary %s: %s)", version, model.Failures(m.KeptUnits, m.KeptFailed), model.ShortDigest(m.OnTrial), model.Failures(m.CanaryUnits, m.CanaryFailed))
 }

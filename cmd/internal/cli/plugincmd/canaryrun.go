@@ -17,6 +17,7 @@ import (
 	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/rollout"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -96,7 +97,7 @@ func (f *promotionFlags) shortfall(t *api.Trial) string {
 }
 
 func failuresText(t *api.Trial) string {
-	text := fmt.Sprintf("%s, versus %s on the stable version", api.Failures(t.Units, t.Failed), api.Failures(t.KeptUnits, t.KeptFailed))
+	text := fmt.Sprintf("%s, versus %s on the stable version", model.Failures(t.Units, t.Failed), model.Failures(t.KeptUnits, t.KeptFailed))
 	if t.KeptFailedAlong > 0 {
 		text += fmt.Sprintf(", of which %d may only have shared a batch with a bad message", t.KeptFailedAlong)
 	}
@@ -162,7 +163,7 @@ func (r canaryRun) latestFailure(ctx context.Context, plugin, digest string) str
 				return fmt.Sprintf("; its latest error is %s: %s", f.Reason, line)
 			}
 		}
-		if err != nil || !pause(ctx, rolloutPollInterval) {
+		if err != nil || !sleep.For(ctx, rolloutPollInterval) {
 			break
 		}
 	}

@@ -158,7 +158,7 @@ func (g commands) appliedLimits(file, module string, m *manifest.Manifest) (limi
 	if file != "" {
 		var f *config.File
 		if f, err = g.Settings.ReadConfig(file); err == nil {
-			entries, err = deploy.ModuleGrantsIn(f, module, m, g.Out.Warn)
+			entries, err = deploy.ModuleGrants(f, module, m, g.Out.Warn)
 		}
 	}
 	if m != nil && len(entries) == 0 {

@@ -13,6 +13,7 @@ import (
 	"parley/internal/model"
 	"parley/internal/plugin/deploy"
 	"parley/internal/server/remote"
+	"parley/internal/system/sleep"
 )
 
 const rolloutPollInterval = 500 * time.Millisecond
@@ -101,7 +102,7 @@ func (r rollouts) change(ctx context.Context, c versionChange) (api.Rollout, err
 	if lost == nil || unread != nil || broker.KindOf(lost) != broker.ErrorOutcomeUnknown {
 		return result, lost
 	}
-	for polls := 0; polls < storePolls && pause(ctx, rolloutPollInterval); polls++ {
+	for polls := 0; polls < storePolls && sleep.For(ctx, rolloutPollInterval); polls++ {
 		now, err := r.state(ctx, c.plugin)
 		digest, status := c.find(before, now)
 		if err != nil || digest == "" {
@@ -141,18 +142,8 @@ func (r rollouts) awaitHosts(ctx context.Context, c *versionChange, digest strin
 		case c.progress != nil:
 			c.progress(hosts)
 		}
-		if !pause(ctx, rolloutPollInterval) {
+		if !sleep.For(ctx, rolloutPollInterval) {
 			return result, ctx.Err()
 		}
-	}
-}
-
-// pause reports whether ctx has outlasted it.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -9,13 +9,12 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
+	"parley/internal/text/usertext"
 )
 
 const setHelp = `Set or remove the plan, config values and secrets of a plugin that belongs to a template, without a deploy. Without a flag,
@@ -159,7 +158,7 @@ func (g commands) secretFromInput(cmd *cobra.Command) (string, error) {
 	if g.Out.OnTerminal() {
 		return "", cmdutil.Usagef("the terminal would show the secret; %s", secretSources)
 	}
-	text, err := io.ReadAll(transform.NewReader(io.LimitReader(cmd.InOrStdin(), maxSecretInput), unicode.BOMOverride(transform.Nop)))
+	text, err := io.ReadAll(usertext.NewReader(io.LimitReader(cmd.InOrStdin(), maxSecretInput)))
 	if err != nil {
 		return "", cmdutil.Usagef("the secret cannot be read from standard input: %v", err)
 	}

@@ -66,7 +66,7 @@ func (g commands) printTable(cmd *cobra.Command, t table) error {
 
 func summaryOf(d *api.PluginDetail) []any {
 	messages := fmt.Sprintf("%d, in %s", d.Total.Messages, english.Plural(d.Total.Attempts, "attempt"))
-	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "messages", messages, "failed", api.Failures(d.Total.Messages, d.Total.Failed)}
+	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "messages", messages, "failed", model.Failures(d.Total.Messages, d.Total.Failed)}
 	if d.Total.FailedJobs > 0 {
 		pairs = append(pairs, "failed jobs", d.Total.FailedJobs)
 	}
@@ -87,7 +87,7 @@ func versionsOf(d *api.PluginDetail) table {
 	for _, v := range d.Versions {
 		s := &v.Total
 		trend, peak := trendOf(v.Points)
-		t.add(model.ShortDigest(v.SHA256), s.Messages, s.Attempts, api.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
+		t.add(model.ShortDigest(v.SHA256), s.Messages, s.Attempts, english.Percent(s.FailureRate()), s.FailedJobs, s.Postponed,
 			english.Seconds(s.P50), english.Seconds(s.P95), english.Seconds(s.P99), fmt.Sprintf("%.1f/s", peak), trend)
 	}
 	return t
@@ -127,7 +127,7 @@ func limitsOf(d *api.PluginDetail) table {
 		if l.Limit == 0 {
 			t.add(l.Name, l.Text(l.Peak), "none", "")
 		} else {
-			t.add(l.Name, l.Text(l.Peak), l.Text(l.Limit), api.Percent(l.Share()))
+			t.add(l.Name, l.Text(l.Peak), l.Text(l.Limit), english.Percent(l.Share()))
 		}
 	}
 	return t

@@ -76,9 +76,9 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 		}
 		return g.Out.Object(cmd, t, pairs...)
 	case api.TrialCanary:
-		pairs = append(pairs, "share", api.Percent(t.Share))
+		pairs = append(pairs, "share", english.Percent(t.Share))
 	}
-	pairs = append(pairs, "failed", api.Failures(t.Units, t.Failed), "beside it", model.ShortDigest(t.Kept), "of that failed", api.Failures(t.KeptUnits, t.KeptFailed))
+	pairs = append(pairs, "failed", model.Failures(t.Units, t.Failed), "beside it", model.ShortDigest(t.Kept), "of that failed", model.Failures(t.KeptUnits, t.KeptFailed))
 	if t.Waiting > 0 {
 		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
 	}

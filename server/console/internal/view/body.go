@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"parley/internal/text/english"
+	"parley/internal/text/usertext"
 	"parley/internal/text/wordmatch"
 )
 
@@ -103,7 +104,7 @@ func IndentJSON(text string) (string, bool) {
 
 // indentXML puts elements on lines of their own. It copies the source of each token, so entities and prefixes stay as they are.
 func indentXML(text string) (string, bool) {
-	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	text = strings.TrimSpace(usertext.TrimMark(text))
 	decoder := xml.NewDecoder(strings.NewReader(text))
 	decoder.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
 	var out strings.Builder

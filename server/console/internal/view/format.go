@@ -22,11 +22,11 @@ func Funcs() template.FuncMap {
 	return template.FuncMap{
 		"count":     func(n any) string { return english.GroupDigits(reflect.ValueOf(n).Int()) },
 		"plural":    func(n any, noun string) string { return Plural(reflect.ValueOf(n).Int(), noun) },
-		"bytes":     func(n any) string { return ByteSize(reflect.ValueOf(n).Int()) },
+		"bytes":     func(n any) string { return english.Bytes(reflect.ValueOf(n).Int()) },
 		"duration":  shortDuration,
 		"moment":    newMoment,
 		"digest":    model.ShortDigest,
-		"percent":   api.Percent,
+		"percent":   english.Percent,
 		"share":     func(part, all int64) float64 { return model.Tally{Units: all, Failed: part}.FailureShare() },
 		"shortType": shortType,
 		"sentence":  sentence,
@@ -87,17 +87,6 @@ func Compact(x float64) string {
 		scale = 10
 	}
 	return strconv.FormatFloat(math.Round(x*scale)/scale, 'f', -1, 64) + suffix
-}
-
-// ByteSize writes a size in bytes, KiB or MiB.
-func ByteSize(n int64) string {
-	switch {
-	case n < 1<<10:
-		return Plural(n, "byte")
-	case n < 1<<20:
-		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
-	}
-	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
 }
 
 // shortDuration writes a duration in its largest unit.
@@ -161,7 +150,7 @@ func sentence(text string) string {
 func Preview(body []byte) string {
 	text, ok := asText(body)
 	if !ok {
-		return ByteSize(int64(len(body))) + " of binary data"
+		return english.Bytes(int64(len(body))) + " of binary data"
 	}
 	return english.Truncate(text, 240)
 }

@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/server/httpapi/internal/jsonlimit"
+	"parley/internal/text/usertext"
 )
 
 // Media types of the structured and the batch mode. Any other type means binary mode.
@@ -37,7 +38,7 @@ const propertyPrefix = "ce_"
 func Parse(header http.Header, body []byte, limit, maxProperties int) ([]api.Outgoing, error) {
 	mediaType, _, _ := mime.ParseMediaType(header.Get("Content-Type"))
 	var events []json.RawMessage
-	text := bytes.TrimPrefix(body, []byte("\ufeff")) // a byte order mark
+	text := usertext.TrimMark(body)
 	switch {
 	case mediaType == Structured:
 		events = append(events, text)

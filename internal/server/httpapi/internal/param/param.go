@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model/convert"
+	"parley/internal/text/timestamp"
 )
 
 // Duration is a duration such as 500ms, 20s or 7d.
@@ -20,7 +21,7 @@ type Duration struct {
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (d *Duration) UnmarshalText(text []byte) (err error) {
-	d.Value, err = api.ParseDuration(string(text))
+	d.Value, err = timestamp.ParseDuration(string(text))
 	d.Set = true
 	return err
 }
@@ -52,7 +53,7 @@ type Time struct{ Value time.Time }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (t *Time) UnmarshalText(text []byte) (err error) {
-	if t.Value, err = api.ParseTime("the time", string(text), time.Now().UTC()); err != nil {
+	if t.Value, err = timestamp.ParseTime("the time", string(text), time.Now().UTC()); err != nil {
 		detail, _ := broker.Explain(err)
 		return errors.New(detail)
 	}

@@ -9,8 +9,6 @@ import (
 	"parley/internal/model/fence"
 )
 
-var _ model.Receipts = (*Broker)(nil)
-
 // EncodeEffects implements model.Receipts.
 func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *model.Unit, effects []model.Effect) ([]byte, error) {
 	return b.effects.EncodeReceipt(ctx, queue, unit, effects)
@@ -18,26 +16,11 @@ func (b *Broker) EncodeEffects(ctx context.Context, queue string, unit *model.Un
 
 // ApplyReceipt implements model.Receipts.
 func (b *Broker) ApplyReceipt(ctx context.Context, queue string, r *model.DatabaseReceipt) (bool, error) {
-	applied, err := b.receipts.Apply(ctx, queue, r)
+	applied, err := b.receiptStore.Apply(ctx, queue, r)
 	if applied && b.dir.Now().Topics.Is(queue) {
 		b.maintainer.Published(queue)
 	}
 	return applied, err
-}
-
-// AppliedAt implements model.Receipts.
-func (b *Broker) AppliedAt(ctx context.Context, queue, source string, numbers []int64) ([]time.Time, error) {
-	return b.receipts.AppliedAt(ctx, queue, source, numbers)
-}
-
-// GroupIsCurrent implements model.Receipts.
-func (b *Broker) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
-	return b.receipts.GroupIsCurrent(ctx, queue, reader, group, source, numbers)
-}
-
-// ForgetReceipts implements model.Receipts.
-func (b *Broker) ForgetReceipts(ctx context.Context, queue, source string, before time.Time) error {
-	return b.receipts.Forget(ctx, queue, source, before)
 }
 
 // QueueClock implements model.Receipts.
@@ -57,7 +40,7 @@ func (b *Broker) RecoveryOf(ctx context.Context, d *fence.Database) (model.Recov
 	return b.fences.Recovery(ctx, d)
 }
 
-// Fences returns the recovery fence, for package server. Its type is internal.
+// Fences returns the recovery fence, for package server.
 func (b *Broker) Fences() *recovery.Fences { return b.fences }
 
 // LiftFence stops the queues from waiting for a database, until one of its hosts registers it again. It returns how many queues knew the database.
@@ -68,21 +51,5 @@ func (b *Broker) LiftFence(ctx context.Context, database string) (queues int, er
 // ReportDatabase stores the latest report about a database, for metrics and operators.
 func (b *Broker) ReportDatabase(ctx context.Context, r model.DatabaseReport) error {
 	r.FenceIsLate = b.fences.IsBlind(r.Name)
-	return b.hosts.ReportDatabase(ctx, r)
-}
-
-// NamespaceIdentity returns a random name that distinguishes this namespace from one of the same name on another server. A flush changes
-// it, and so does another server process: a restart, a failover or a copy.
-func (b *Broker) NamespaceIdentity(ctx context.Context) (string, error) {
-	return b.hosts.NamespaceIdentity(ctx)
-}
-
-// ReportLostReceipts emits the event receipts_lost: a queue has lost receipts that the database no longer has, the last applied at appliedAt.
-func (b *Broker) ReportLostReceipts(ctx context.Context, database, queue string, appliedAt time.Time) error {
-	return b.hosts.ReportLostReceipts(ctx, database, queue, appliedAt)
-}
-
-// Databases returns the reports that hosts made in the last five minutes, sorted by name.
-func (b *Broker) Databases(ctx context.Context) ([]model.DatabaseReport, error) {
-	return b.hosts.Databases(ctx)
+	return b.hostRegistry.ReportDatabase(ctx, r)
 }

@@ -1,4 +1,4 @@
-package host
+package model
 
 import (
 	"context"
@@ -21,7 +21,7 @@ type SQLStatement struct {
 	Params []SQLValue
 	Redact func(string) string // removes the plugin's secrets from Text before it is traced; may be nil
 	Span   int                 // for its SQLCall
-	// Overflow, if set, lifts MaxSQLResult: it gets the rows after the first MiB, which the result then lacks. It must copy them. An error ends the attempt.
+	// Overflow, if set, lifts SQLPageBytes: it gets the rows after the first MiB, which the result then lacks. It must copy them. An error ends the attempt.
 	Overflow func(ctx context.Context, row [][]byte) error
 }
 
@@ -46,8 +46,8 @@ type SQLColumn struct {
 	Type uint32 // PostgreSQL's type OID
 }
 
-// MaxSQLResult is the limit on the bytes of a result without SQLStatement.Overflow.
-const MaxSQLResult = 4 << 20
+// SQLPageBytes is the limit on the bytes of a result without SQLStatement.Overflow.
+const SQLPageBytes = 4 << 20
 
 // MaxSQLRow is the limit on the bytes of one row of a plugin's result, and of one statement with its parameters.
 const MaxSQLRow = 64 << 20

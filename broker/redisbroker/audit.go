@@ -6,7 +6,9 @@ import (
 	"parley/broker"
 )
 
-// Audit implements model.Auditor.
+// Audit compares every queue (or only those named), sub-queues included. It is safe while hosts run: it reads in bounded
+// steps and fetches no bodies. Its memory use grows with the messages waiting behind locks, not with all stored messages. A
+// namespace without queues is ErrUnknownEntity, as is a queue that does not exist.
 func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	rep, err := b.auditor.Audit(ctx, queues...)
 	if err != nil {
@@ -17,7 +19,9 @@ func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditRepor
 	return rep, err
 }
 
-// Repair implements model.Auditor.
+// Repair audits like Audit and fixes the differences, unless the queue changes meanwhile. It emits an event for each queue
+// that it changed. Missing messages stay lost; the others become deliverable in order, and the counters are corrected. The
+// report's Differences are those that remain.
 func (b *Broker) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
 	rep, err := b.auditor.Repair(ctx, queues...)
 	if err != nil {

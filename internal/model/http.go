@@ -1,4 +1,4 @@
-package host
+package model
 
 import (
 	"context"
@@ -45,10 +45,4 @@ type HTTPCall struct {
 	SpanID               [8]byte       // sent in traceparent; zero when tracing is off
 	Span                 int           // the GuestSpan that was active, from 1; 0: none
 	Timed                time.Duration // how much of limits.http_time it used; 0: from Start to End
-}
-
-// Caller is implemented by a Runner that may make network calls. Any attempt of such a plugin can be slow, so its workers prefetch nothing.
-type Caller interface {
-	// CallsOut reports whether the plugin may make calls.
-	CallsOut() bool
 }

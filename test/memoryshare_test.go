@@ -124,7 +124,7 @@ func waitingWith(page []byte) model.Effect {
 func TestEveryEffectHasAHabit(t *testing.T) {
 	t.Parallel()
 	var kinds []string
-	for _, declaration := range must(parser.ParseFile(token.NewFileSet(), "../broker/unit.go", nil, 0)).Decls {
+	for _, declaration := range must(parser.ParseFile(token.NewFileSet(), "../internal/model/unit.go", nil, 0)).Decls {
 		if block, ok := declaration.(*ast.GenDecl); ok && block.Tok == token.CONST && block.Specs[0].(*ast.ValueSpec).Names[0].Name == "EffectSend" {
 			for _, spec := range block.Specs {
 				kinds = append(kinds, spec.(*ast.ValueSpec).Names[0].Name)

@@ -32,7 +32,7 @@ func TestTheFirstHitHasEachName(t *testing.T) {
 		namesIn(t, "reference/events", "`([a-z_]+)`", 20),
 		namesIn(t, "reference/metrics", "`([a-z_.]+)` \\| `([a-z_]+)`", 100),
 		namesIn(t, "reference/errors", `([A-Z]\w+)(?: \((\d+)\))? \|`, 60),
-		reasons.Declared(t, "../../../broker"),
+		reasons.Declared(t, "../../../internal/model"),
 	)
 	eachCommand(rootCommand((&app{getenv: os.Getenv}).deps()), func(name string, _ *cobra.Command) { names = append(names, name) })
 	for _, function := range abi.Functions {

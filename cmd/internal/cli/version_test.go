@@ -89,7 +89,10 @@ func TestMakeStampsTheVersion(t *testing.T) {
 	}
 	defer func(v, c string) { buildinfo.Version, buildinfo.Commit = v, c }(buildinfo.Version, buildinfo.Commit)
 	stamps := map[string]*string{"main.stamped=$(VERSION)": &buildinfo.Version, "main.stampedCommit=$(COMMIT)": &buildinfo.Commit}
-	build := regexp.MustCompile(`go build .* -o bin/parley`).FindString(string(text))
+	if stamped := regexp.MustCompile(`go build .*\$\(STAMP\) -o bin/parley `).FindAll(text, -1); len(stamped) != 2 {
+		t.Errorf("make build and make install must pass STAMP, got %q", stamped)
+	}
+	build := regexp.MustCompile(`STAMP += .*`).FindString(string(text))
 	for _, stamp := range regexp.MustCompile(`-X ([^ ']+)`).FindAllStringSubmatch(build, -1) {
 		if stamps[stamp[1]] == nil {
 			t.Fatalf("make build sets %s", stamp[1])

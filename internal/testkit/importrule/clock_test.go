@@ -118,7 +118,7 @@ var timeOfDay = map[string]string{
 }
 
 // clocked are the folders that the rule is about, and those inside of redisbroker.
-var clocked = append([]string{"broker/redisbroker", "internal/model/cronspec", "internal/model/filter", "host", "internal/plugin/deploy", "internal/plugin/deploy/internal/life", "internal/server", "cmd/internal/cli", "api", "admin", "client"}, redisPackages()...)
+var clocked = append([]string{"broker/redisbroker", "internal/model/cronspec", "internal/model/convert", "internal/model/filter", "host", "internal/plugin/deploy", "internal/plugin/deploy/internal/life", "internal/server", "cmd/internal/cli", "api", "admin", "client"}, redisPackages()...)
 
 // looksAtTheClock are the places where a file reads this host's clock.
 func looksAtTheClock(f source) (places []string) {

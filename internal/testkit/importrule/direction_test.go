@@ -83,7 +83,7 @@ var layers = append([]layer{
 	{"internal/model/consume", uses(), "the client and the command line receive and settle alike"},
 	{"internal/model/caller", uses(), "it is only context values"},
 	{"internal/server/authorized", uses([]string{"admin", "client", "internal/model/caller", "internal/config/hostsettings"}), "it only checks the caller of use cases"},
-	{"internal/server/remote", uses([]string{"admin", "internal/config", "internal/plugin/deploy", "host/guest", "internal/plugin/manifest", "internal/server/authorized", "internal/model/caller", "internal/model/consume", "internal/config/hostsettings"}), "it carries use cases between the command line and a host"},
+	{"internal/server/remote", uses([]string{"admin", "internal/hidden/inclient", "internal/config", "internal/plugin/deploy", "host/guest", "internal/plugin/manifest", "internal/server/authorized", "internal/model/caller", "internal/model/consume", "internal/config/hostsettings"}), "it carries use cases between the command line and a host"},
 	{"internal/server/httpapi", uses([]string{"admin", "client", "internal/plugin/signature", "internal/server/authorized", "internal/model/caller", "internal/server/remote", "internal/model/workernote"}), "a front end calls use cases, and never Redis"},
 	{"server/console", uses([]string{"admin", "client", "internal/server/authorized", "internal/config/sso", "server/console/internal/openid", "server/console/internal/view"}), "a front end calls use cases, never Redis or a host"},
 	{"internal/config/sso", uses(), "the config file and the console check the same rules"},

@@ -60,7 +60,7 @@ func wrongEventFields(recorded, page string) (wrong []string) {
 }
 
 // TestEventsHaveTheFieldsThatAreTold: docs/reference/events.md tells the fields that the recorded runs of scripts show, and no others. Types are
-// compared in cmd/runtime.
+// compared in cmd/internal/cli.
 func TestEventsHaveTheFieldsThatAreTold(t *testing.T) {
 	var recorded strings.Builder
 	err := filepath.WalkDir(filepath.Join(root(t), "broker"), func(p string, d fs.DirEntry, err error) error {

@@ -10,10 +10,10 @@ import (
 
 var constant = regexp.MustCompile(`(?m)^(?:\t|const )Reason\w+ += "([^"]+)"`)
 
-// Declared returns the value of each constant of a reason in brokerDir, the folder of the package broker.
-func Declared(t testing.TB, brokerDir string) (values []string) {
+// Declared returns the value of each constant of a reason in modelDir, the folder of package model.
+func Declared(t testing.TB, modelDir string) (values []string) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(brokerDir, "*.go"))
+	files, err := filepath.Glob(filepath.Join(modelDir, "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func Declared(t testing.TB, brokerDir string) (values []string) {
 		}
 	}
 	if len(values) < 35 {
-		t.Fatalf("%s has only the reasons %q", brokerDir, values)
+		t.Fatalf("%s has only the reasons %q", modelDir, values)
 	}
 	return values
 }

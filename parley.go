@@ -92,12 +92,13 @@ type (
 	HandlerFunc = native.HandlerFunc
 	// BatchFunc is a Handler that gets all messages of a batch in one call. See [Top] and [BatchWait].
 	BatchFunc = native.BatchFunc
-	// Message is what a Handler gets. Its methods, such as [native.Message.Send], [native.Message.Put] and [native.Message.Begin], stage sends, state
-	// and dialog calls in the attempt's transaction. See [native.Message].
+	// Message is what a Handler gets. Send, Reply, Put, Delete, Begin, Signal, Cancel and SetResult stage effects in the attempt's transaction, and Tx
+	// is its database transaction. Get reads its group's state, JSON decodes its body, and Key makes an idempotency key. For all methods, run
+	// go doc parley/internal/runner/native.Message.
 	Message = native.Message
 	// Dialog describes a conversation for [native.Message.Begin].
 	Dialog = native.Dialog
-	// Conversation is one side of a dialog. See [native.Conversation] for its methods.
+	// Conversation is one side of a dialog. Its methods are Handle, Send, End, EndWithError, MoveTo, Timer, TimerCron and CancelTimer.
 	Conversation = native.Conversation
 )
 

@@ -1,4 +1,5 @@
-// Package admin has the operator's use cases: queues, topics, definitions, dead letters, plugins and hosts.
+// Package admin has the operator's use cases: queues, topics, definitions, dead letters, plugins and hosts. Pass a client to [New], and call the
+// methods of the [Admin], such as [Admin.Queues] and [Admin.SearchDeadLetters]. No host needs to run.
 //
 // A use case takes a context and a request and returns a result. It prints nothing; long ones report progress through a callback.
 // Destructive ones come in two steps: PlanX says what would happen, so that a front end can ask for confirmation, and X executes that plan.

@@ -13,7 +13,7 @@ import (
 // ExportSummary describes an exported namespace.
 type ExportSummary = redisbroker.ExportSummary
 
-// ImportOptions are the options of Import.
+// ImportOptions are the options of Import: Rename accepts the export of a namespace with another name, and Progress is as in Export.
 type ImportOptions = redisbroker.ImportOptions
 
 // Export writes a namespace that nothing changes meanwhile to out; see [redisbroker.Broker.Export].

@@ -146,7 +146,7 @@ func (r *bulkRun) work(ctx context.Context) string {
 func (r *bulkRun) step(ctx context.Context, path string) error {
 	numbers := slices.Compact(slices.Sorted(slices.Values(r.req.SequenceNumbers[path])))
 	numbers = slices.DeleteFunc(numbers, func(seq int64) bool { return seq <= r.record.After })
-	ctx = model.WithMessageIDs(ctx, r.req.MessageIDs[path])
+	ctx = broker.WithMessageIDs(ctx, r.req.MessageIDs[path])
 	switch byNumber := r.req.SequenceNumbers != nil; {
 	case r.req.Jobs != nil:
 		return r.actOnJobs(ctx, path)

@@ -110,7 +110,7 @@ func (a *Admin) moveDeadLetter(ctx context.Context, path, numbering string, queu
 		return model.Receipt{}, broker.ErrInUse.With("dead letter %d of %s stays where it is, since %q takes its id %q for a duplicate; export it, and send it with another id",
 			seq, path, to, letter.MessageID)
 	}
-	_, err = a.deleteMessage(model.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq, numbering)
+	_, err = a.deleteMessage(broker.WithMessageIDs(ctx, map[int64]string{seq: letter.MessageID}), path, seq, numbering)
 	switch {
 	case errors.Is(err, broker.ErrUnknownMessage) && sent.Replayed: // the same move, in another process
 		return receipt, nil

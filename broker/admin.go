@@ -6,7 +6,7 @@ import "time"
 type PurgePlan struct {
 	Path     string
 	Messages int64
-	Last     int64 // highest number to delete, in path's own numbering of its messages; AnyNumber: no bound
+	Last     int64 // highest number to delete, in path's own numbering of its messages; model.AnyNumber: no bound
 
 	Cancelling int64 // jobs of the queue that were cancelled or purged, and stay until a host has ended them
 	Errors     int64 // Error messages of dialogs among the messages; a lower bound if there are hundreds
@@ -44,7 +44,7 @@ type ResubmitJob struct {
 	Path    string
 	Letters int64     // expected number of dead letters; the caller may set it before the job begins
 	Choice  string    // the caller's selection criteria, for the client that resumes the job
-	Last    int64     // last arrival included, as in DeadLetterWalk
+	Last    int64     // last arrival included, as in model.DeadLetterWalk
 	Reached int64     // sequence number up to which the job is done; 0: no progress yet
 	Moved   int64     // number resubmitted
 	Refused int64     // number selected but rejected

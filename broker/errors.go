@@ -126,13 +126,13 @@ var (
 	ErrErrorTextLong = &Error{Number: 8422, Reason: "ErrorTextLong", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the error description may have at most 3,000 characters"}
 	// ErrMessageSize is returned by a send whose body and own properties are above the queue's limit (SE-4).
 	ErrMessageSize = &Error{Reason: "MessageSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the message is larger than the queue allows", vague: true}
-	// ErrPropertySize is returned by a send with a property whose name and value are above MaxPropertySize (SE-4).
+	// ErrPropertySize is returned by a send with a property whose name and value are above model.MaxPropertySize (SE-4).
 	ErrPropertySize = &Error{Reason: "PropertySizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "a property is too large"}
-	// ErrHeaderSize is returned by a send whose own properties are together above MaxHeaderSize (SE-4).
+	// ErrHeaderSize is returned by a send whose own properties are together above model.MaxHeaderSize (SE-4).
 	ErrHeaderSize = &Error{Reason: "HeaderSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the total size of the properties is too large"}
-	// ErrPropertyCount is returned by a send with more properties of its own than MaxProperties.
+	// ErrPropertyCount is returned by a send with more properties of its own than model.MaxProperties.
 	ErrPropertyCount = &Error{Reason: "TooManyProperties", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the message has too many properties"}
-	// ErrTraceContextSize is returned by a send whose traceparent or tracestate is above MaxTraceContext, or whose baggage is above MaxBaggage.
+	// ErrTraceContextSize is returned by a send whose traceparent or tracestate is above model.MaxTraceContext, or whose baggage is above model.MaxBaggage.
 	ErrTraceContextSize = &Error{Reason: "TraceContextSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the trace context is too large"}
 	// ErrPropertyValue is returned for a property whose value does not match its type, or whose type is unsupported (SE-4).
 	ErrPropertyValue = &Error{Reason: "InvalidPropertyValue", Kind: ErrorInvalid, Exit: ExitUsage, Text: "the property value is invalid", vague: true}
@@ -197,7 +197,7 @@ var (
 	ErrJobStatus = &Error{Reason: "JobStatusConflict", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job's status does not allow it", vague: true}
 	// ErrJobCancelled is returned to the holder of a cancelled job when it renews its lock, reports progress or completes.
 	ErrJobCancelled = &Error{Reason: "JobCancelled", Kind: ErrorConflict, Exit: ExitConflict, Text: "the job was cancelled: stop working on it, and abandon its message if you still hold it"}
-	// ErrJobDataSize is returned for a job's result above the queue's max_message_size, or progress above MaxJobProgress.
+	// ErrJobDataSize is returned for a job's result above the queue's max_message_size, or progress above model.MaxJobProgress.
 	ErrJobDataSize = &Error{Reason: "JobDataSizeExceeded", Kind: ErrorTooLarge, Exit: ExitFailed, Text: "the job's result or progress is too large", vague: true}
 	// ErrLockedHeader is returned by an edit of a message that would change a header that cannot be edited.
 	ErrLockedHeader = &Error{Reason: "LockedHeader", Kind: ErrorConflict, Exit: ExitConflict, Text: "the edit changes a read-only field of the message", vague: true}

@@ -31,7 +31,7 @@ type KeyBacklog struct {
 	Waiting, InFlight int64
 }
 
-// String returns r as ParseRate reads it, or "" for the zero value.
+// String returns r as model.ParseRate reads it, or "" for the zero value.
 func (r Rate) String() string {
 	if r == (Rate{}) {
 		return ""

@@ -97,7 +97,7 @@ type Job struct {
 	TraceID        string // of the send that started it, or a workflow's latest trace; "" if it was not traced
 
 	Version     string // the digest that a workflow is pinned to; "" for any other job
-	EndedBy     string // the ShortDigest of the version that completed or failed any other job; "" if that is not known
+	EndedBy     string // the model.ShortDigest of the version that completed or failed any other job; "" if that is not known
 	WaitsFor    string // what an unfinished workflow does or awaits, in words
 	ParentQueue string // of the workflow that started it as a child
 	ParentID    string
@@ -194,7 +194,7 @@ type JournalHead struct {
 	Upgrade  bool      // its next delivery should try the current version
 	RetryAt  time.Time // the end of its step's backoff, if other waits may interrupt that
 
-	// Step is the step that was due. It is set only in the message of a DeadAttempt.
+	// Step is the step that was due. It is set only in the message of a model.DeadAttempt.
 	Step WorkflowStep
 }
 

@@ -78,8 +78,8 @@ type Message struct {
 	Holder         *Holder           // holder of its lock (StatusLocked) or of its group's lock; only Peek and InspectDialog fill it in
 	Parked         bool              // dead letters block its group (on_dead_letter: park); filled in like Holder
 	Body           []byte            // opaque; empty and absent are the same (MT-7)
-	Omitted        int               // bytes of the body where it was left out, as WalkDead does; with PropertyCorruptBody, what Body lacks of its original size
-	Attempts       []Attempt         // the last MaxAttempts failed attempts, oldest first; filled in like LastError
+	Omitted        int               // bytes of the body where it was left out, as WalkDead does; with model.PropertyCorruptBody, what Body lacks of its original size
+	Attempts       []Attempt         // the last model.MaxAttempts failed attempts, oldest first; filled in like LastError
 	Dead           *DeadLetter       // set in a dead-letter queue only
 
 	// ParentVersion is the digest of the workflow that started this job on its own queue, if the job is to run that version. Only a delivery has it.
@@ -106,23 +106,23 @@ func (m *Message) WaitUntil(start time.Time) (wait time.Duration, isKnown bool) 
 
 // DeadLetter says why and from where a message was dead-lettered (DL-4).
 type DeadLetter struct {
-	Reason      string        // a documented reason or the application's, at most MaxReasonChars characters
-	Description string        // free text, at most MaxReasonChars characters
+	Reason      string        // a documented reason or the application's, at most model.MaxReasonChars characters
+	Description string        // free text, at most model.MaxReasonChars characters
 	Source      string        // path of the entity in which it was dead-lettered
 	Target      string        // for a transfer dead letter, the queue that rejected it; else ""
 	At          time.Time     // Redis's clock
 	LastError   string        // "<OutcomeReason>: text" of the last failed attempt, "" when there was none
 	TTL         time.Duration // the sender's time to live, which a resubmit restarts; 0: forever
 	Parks       bool          // it blocks its conversation or session (on_dead_letter: park); only List fills it in
-	Attempts    []Attempt     // those that failed, and the one that asked for the dead letter: the last MaxAttempts of them, oldest first
-	Raw         [][]byte      // for a malformed entry (ReasonMalformedEnvelope): its field names and values, in order
+	Attempts    []Attempt     // those that failed, and the one that asked for the dead letter: the last model.MaxAttempts of them, oldest first
+	Raw         [][]byte      // for a malformed entry (model.ReasonMalformedEnvelope): its field names and values, in order
 }
 
 // Attempt is one attempt at a message that did not succeed.
 type Attempt struct {
 	At      time.Time `json:"time"`     // when it ended, by Redis's clock
 	Host    string    `json:"host"`     // who made it: the name of a host or of a receiver; "" when that is not known
-	Outcome string    `json:"outcome"`  // an outcome reason such as ReasonTrap; OutcomeDeadLettered
+	Outcome string    `json:"outcome"`  // an outcome reason such as model.ReasonTrap; model.OutcomeDeadLettered
 	Text    string    `json:"text"`     // the beginning of the error, or the reason of the dead letter
 	Digest  string    `json:"sha256"`   // SHA-256 of the plugin's module; "" without one
 	TraceID string    `json:"trace_id"` // of the attempt; "" if it was not traced

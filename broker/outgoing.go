@@ -69,7 +69,7 @@ type SendOptions struct {
 	// IdempotencyKey makes the send happen once per queue or topic, whichever client repeats it within IdempotencyWindow. The key covers all
 	// messages of the send and is stored atomically with them. Only its hash is stored, so it may have any length.
 	IdempotencyKey string
-	// IdempotencyWindow counts from the first send. It defaults to DefaultIdempotencyWindow and is at most MaxIdempotencyWindow.
+	// IdempotencyWindow counts from the first send. It defaults to model.DefaultIdempotencyWindow and is at most model.MaxIdempotencyWindow.
 	IdempotencyWindow time.Duration
 	// AnyContent accepts a repeat whose messages differ from those of the first send. Otherwise that is ErrIdempotencyKeyReused.
 	// Trace context is never compared.
@@ -88,7 +88,7 @@ type SendOptions struct {
 	// Signal goes to the job that the send's one message starts, or else to the unfinished job with its id. Both happen, or neither.
 	Signal *JobSignal
 	// AsSignal makes the send's one message a signal with this name, for the job whose id is its MessageID. It starts no job, but waits
-	// for one: for its TTL, or else for DefaultSignalWait. Then, or if the job has ended, it becomes a transfer dead letter of the queue.
+	// for one: for its TTL, or else for model.DefaultSignalWait. Then, or if the job has ended, it becomes a transfer dead letter of the queue.
 	AsSignal string
 }
 

@@ -163,9 +163,9 @@ func (m *Message) PropertyJSON(name string) (v any, ok bool) {
 type StandardProperties struct {
 	ContentType      string // what the body is, such as application/json
 	CorrelationID    string // relates messages: in a reply, the id of the request
-	PartitionKey     string // at most MaxIDChars characters
+	PartitionKey     string // at most model.MaxIDChars characters
 	ReplyTo          string // reply address, such as the name of a queue
-	ReplyToSessionID string // session of the answers; at most MaxIDChars characters
+	ReplyToSessionID string // session of the answers; at most model.MaxIDChars characters
 	Subject          string // what the message is about; once called Label
 	To               string // destination address
 }

@@ -8,7 +8,7 @@ import (
 // Disabled says since when a queue is not active, and why. The message fields describe the message whose failure reached the limit.
 type Disabled struct {
 	Since          time.Time // zero: not recorded, as by an older version
-	Reason         string    // DisabledByPoison or DisabledByOperator
+	Reason         string    // model.DisabledByPoison or model.DisabledByOperator
 	Client         string    // who changed the status
 	Failures       int       // consecutive failures
 	Together       bool      // Failures counts the whole queue (scope: queue), not just this message

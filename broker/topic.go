@@ -11,7 +11,7 @@ type Topic struct {
 	// Unrouted names the subscription, without rules, that gets the messages that match no other one (BT-9). If it is "", they are
 	// counted and dropped.
 	Unrouted string `json:",omitempty"`
-	// FilterDialect is "" for Parley's own evaluation of rules, or DialectAzure.
+	// FilterDialect is "" for Parley's own evaluation of rules, or model.DialectAzure.
 	FilterDialect string `json:",omitempty"`
 }
 

@@ -25,7 +25,7 @@ type Step struct {
 
 	Batch []BatchedMessage `json:"batch,omitempty"` // the other messages of the attempt
 
-	Hops        string `json:"hops,omitempty"`        // how often the message had been forwarded, as PropertyHops has it
+	Hops        string `json:"hops,omitempty"`        // how often the message had been forwarded, as model.PropertyHops has it
 	Resubmitted int64  `json:"resubmitted,omitempty"` // the number that it had as a dead letter
 
 	TraceID string     `json:"trace,omitempty"` // of its span; "" if it was not traced
@@ -61,7 +61,7 @@ type BatchedMessage struct {
 
 // SentStep is a message that a handler sent, or caused.
 type SentStep struct {
-	Kind    string `json:"kind,omitempty"` // StepEnd or StepTimer; "" of a message that it sent
+	Kind    string `json:"kind,omitempty"` // model.StepEnd or model.StepTimer; "" of a message that it sent
 	To      string `json:"to"`             // a queue, a topic or a conversation handle
 	SpanID  string `json:"span"`
 	Service string `json:"service,omitempty"` // the far one of a conversation, if it is known

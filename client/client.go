@@ -23,7 +23,7 @@ import (
 
 // Defaults of Options.
 const (
-	DefaultURL       = inclient.DefaultURL       // Redis on this machine
+	DefaultURL       = inclient.DefaultURL       // "redis://127.0.0.1:6379"
 	DefaultNamespace = inclient.DefaultNamespace // "default"
 )
 

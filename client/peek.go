@@ -79,7 +79,7 @@ func (c *Client) Message(ctx context.Context, path string, seq int64) (api.Messa
 	return convert.Message(&found[0]), nil
 }
 
-// CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none. Add their ids with [model.WithMessageIDs].
+// CancelScheduled deletes scheduled messages by the sequence numbers of their receipts, all or none. Add their ids with [broker.WithMessageIDs].
 func (c *Client) CancelScheduled(ctx context.Context, queue string, seqs ...int64) ([]api.MessageRemoved, error) {
 	return c.CancelScheduledWith(ctx, queue, api.CancelOptions{}, seqs...)
 }

@@ -28,7 +28,7 @@ func TestNumbersFromBeforeALossTouchNoLaterMessage(t *testing.T) {
 	fill("new")
 	before := x.info("q").Counts
 
-	x.wantError(x.b.Cancel(model.WithMessageIDs(ctx, map[int64]string{1: "lost"}), "q", 1), broker.ErrUnknownMessage, "another message")
+	x.wantError(x.b.Cancel(broker.WithMessageIDs(ctx, map[int64]string{1: "lost"}), "q", 1), broker.ErrUnknownMessage, "another message")
 	_, err = x.b.PurgePlanned(ctx, purge)
 	x.wantError(err, broker.ErrQueueInUse, "Redis has restarted")
 	x.wantError(x.b.DeletePlanned(ctx, purge, false), broker.ErrQueueInUse, "Redis has restarted")
@@ -62,7 +62,7 @@ func TestTheDerivedIDOfADialogMessageNamesIt(t *testing.T) {
 	messages, err := x.b.Peek(t.Context(), "to", 0, 2)
 	x.ok(err)
 	for _, m := range messages {
-		ctx := model.WithMessageIDs(t.Context(), map[int64]string{m.SequenceNumber: m.MessageID})
+		ctx := broker.WithMessageIDs(t.Context(), map[int64]string{m.SequenceNumber: m.MessageID})
 		x.ok(x.b.DeadLetterMessage(ctx, "to", m.SequenceNumber, "r", ""))
 		x.ok(x.b.DeleteMessage(ctx, "to/$DeadLetterQueue", m.SequenceNumber))
 	}

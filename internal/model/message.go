@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"strings"
 	"unicode/utf8"
 
@@ -73,24 +72,9 @@ func IsAmbiguousText(contentType string, data []byte) bool {
 	return len(data) == 0 || json.Valid(data) && utf8.Valid(data)
 }
 
-type messageIDsKey struct{}
-
-// WithMessageIDs gives the ids of the messages that calls under ctx name by these sequence numbers. A call that finds another message at such a number
-// fails with ErrUnknownMessage and leaves it alone. Numbers are reused after Redis has lost its last writes, and after a queue is deleted and
-// created again. An empty id is not checked.
-func WithMessageIDs(ctx context.Context, ids map[int64]string) context.Context {
-	return context.WithValue(ctx, messageIDsKey{}, maps.Clone(ids))
-}
-
-// MessageIDs returns what WithMessageIDs was given, or nil. The caller must not change it.
-func MessageIDs(ctx context.Context) map[int64]string {
-	ids, _ := ctx.Value(messageIDsKey{}).(map[int64]string)
-	return ids
-}
-
 // CheckMessageID returns an error if ctx expects another id at that sequence number of path.
 func CheckMessageID(ctx context.Context, path string, seq int64, id string) error {
-	expected := MessageIDs(ctx)[seq]
+	expected := broker.MessageIDs(ctx)[seq]
 	if expected == "" || expected == id {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/model"
 	"parley/server/console/internal/view"
 )
 
@@ -125,7 +124,7 @@ func (v *visit) eachTicked(ctx context.Context, write func(api.Message) error) e
 	ticked, err := v.items()
 	for _, path := range slices.Sorted(maps.Keys(ticked.SequenceNumbers)) {
 		for _, seq := range ticked.SequenceNumbers[path] {
-			m, err := v.admin.Message(model.WithMessageIDs(ctx, ticked.MessageIDs[path]), path, seq)
+			m, err := v.admin.Message(broker.WithMessageIDs(ctx, ticked.MessageIDs[path]), path, seq)
 			if err == nil {
 				err = write(m)
 			}

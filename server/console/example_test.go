@@ -30,5 +30,5 @@ func ExampleNew() {
 	answer := httptest.NewRecorder()
 	mux.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/parley/", nil))
 	fmt.Println(answer.Code, answer.Header().Get("Location"))
-	// Output: 303 /parley/login
+	// Output: 303 /parley/login?back=%2Fparley%2F
 }

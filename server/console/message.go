@@ -63,7 +63,7 @@ func (v *visit) requestedMessage() (m api.Message, path string, err error) {
 // expectMessageID keeps a page that has been open for long from acting on a later message with the same number.
 func (v *visit) expectMessageID(seq int64) {
 	id, _ := url.QueryUnescape(v.Param("message_id")) // escaped once more, since a form would change its line ends
-	v.ctx = model.WithMessageIDs(v.ctx, map[int64]string{seq: id})
+	v.ctx = broker.WithMessageIDs(v.ctx, map[int64]string{seq: id})
 }
 
 func showMessage(v *visit) error {

@@ -90,7 +90,7 @@ func (w *world) redirectAll(interruptAfter time.Duration) error {
 			_, _ = w.admin().Resubmit(w.ctx, api.ResubmitRequest{Path: wrongQueue, To: voidQueue, SequenceNumbers: []int64{m.SequenceNumber}})
 		}
 		errs = append(errs, w.record(redirect, func() error {
-			ctx, cancel := context.WithTimeout(model.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
+			ctx, cancel := context.WithTimeout(broker.WithMessageIDs(w.ctx, map[int64]string{m.SequenceNumber: m.MessageID}), interruptAfter)
 			defer cancel()
 			results, err := w.admin().Resubmit(ctx, api.ResubmitRequest{Path: wrongQueue, To: target, SequenceNumbers: []int64{m.SequenceNumber}})
 			if err != nil {

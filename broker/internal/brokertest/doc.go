@@ -7,6 +7,6 @@
 // Tests are grouped in files by subject, such as rules_retry_pause.go, and named after their rule. They use an env (env.go, and env_….go for
 // the parts that concern one subject) and workers, which are readers that a test drives step by step.
 //
-// The suite is independent of the store. What it needs beyond the interfaces of package broker is in [Harness]: a clock, transport faults,
+// The suite is independent of the store. What it needs beyond [Broker] is in [Harness]: a clock, transport faults,
 // and a view of the stored state.
 package brokertest

@@ -1,7 +1,7 @@
 // Package rollout tries a new version of a plugin beside the current one. It decides which of the two gets a unit of work, when a canary is aborted, and
 // how a shadow's results differ.
 //
-// It depends on package host, to which Canary and Shadow are ordinary runners, and on the types of package broker. It does not use Redis: package deploy
+// It depends on package host, to which Canary and Shadow are ordinary runners, and on the types of broker and model. It does not use Redis: package deploy
 // adds up the hosts' counts and changes the deployment.
 //
 //	share.go       which units a canary gets                     pure rule

@@ -189,7 +189,7 @@ func serve(t *testing.T, handlers map[string]native.HandlerFunc) *redisbroker.Br
 		t.Fatal(err)
 	}
 	plain := broker.DefaultQueue("plain", false)
-	plain.OnDeadLetter, plain.MaxDelivery, plain.Retry = "continue", 2, broker.Retry{Multiplier: broker.DefaultMultiplier}
+	plain.OnDeadLetter, plain.MaxDelivery, plain.Retry = "continue", 2, broker.Retry{Multiplier: plain.Retry.Multiplier}
 	contracts := []string{broker.ContractDefault}
 	if _, err := b.Apply(t.Context(), broker.Definitions{
 		Queues:   []broker.QueueSettings{plain, broker.DefaultQueue("out", false), broker.DefaultQueue("front", true), broker.DefaultQueue("back", true)},

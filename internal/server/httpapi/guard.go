@@ -11,7 +11,6 @@ import (
 	"parley/admin"
 	"parley/api"
 	"parley/broker"
-	"parley/internal/model"
 )
 
 // gauge counts something that is limited.
@@ -106,7 +105,7 @@ func (c *call) guard(next func(*call)) error {
 		return err
 	}
 	if seq := c.sequenceNumber(); seq > 0 {
-		c.ctx = model.WithMessageIDs(c.ctx, map[int64]string{seq: c.r.URL.Query().Get("message_id")})
+		c.ctx = broker.WithMessageIDs(c.ctx, map[int64]string{seq: c.r.URL.Query().Get("message_id")})
 	}
 	decodeHeaders(c.r.Header)
 	held, err := c.readBody(memory)

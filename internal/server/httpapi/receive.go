@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"parley/api"
-	"parley/internal/model"
+	"parley/broker"
 	"parley/internal/server/httpapi/internal/param"
 )
 
@@ -113,7 +113,7 @@ func (h *Handler) receive(ctx context.Context, c *call, in *receiveInput) (listM
 		for i, seq := range in.SequenceNumbers {
 			ids[seq] = in.MessageIDs[i]
 		}
-		ctx = model.WithMessageIDs(ctx, ids)
+		ctx = broker.WithMessageIDs(ctx, ids)
 	}
 	poll, cancel := h.untilDrained(ctx)
 	defer cancel()

@@ -7,15 +7,14 @@ import (
 	"strconv"
 
 	"parley/broker"
-	"parley/internal/model"
 )
 
-// MessageIDsHeader carries model.MessageIDs, encoded as a query. A host that does not know it rejects the request.
+// MessageIDsHeader carries broker.MessageIDs, encoded as a query. A host that does not know it rejects the request.
 const MessageIDsHeader = "Parley-Message-Ids"
 
 func writeMessageIDs(ctx context.Context, header http.Header) {
 	values := url.Values{}
-	for seq, id := range model.MessageIDs(ctx) {
+	for seq, id := range broker.MessageIDs(ctx) {
 		values.Set(strconv.FormatInt(seq, 10), id)
 	}
 	if len(values) > 0 {
@@ -38,5 +37,5 @@ func WithMessageIDs(ctx context.Context, header http.Header) (context.Context, e
 		}
 		ids[seq] = values.Get(number)
 	}
-	return model.WithMessageIDs(ctx, ids), nil
+	return broker.WithMessageIDs(ctx, ids), nil
 }

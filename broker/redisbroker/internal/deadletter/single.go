@@ -84,7 +84,7 @@ func (d *DeadLetters) CancelWith(ctx context.Context, queue string, opt broker.C
 const otherID = ""
 
 func numberWithID(ctx context.Context, seq int64) string {
-	return record.ProvenNumber(seq, record.Escape(model.MessageIDs(ctx)[seq]))
+	return record.ProvenNumber(seq, record.Escape(broker.MessageIDs(ctx)[seq]))
 }
 
 // takeOut calls the takeout script. After a lost reply it repeats the call, which then returns the earlier result.

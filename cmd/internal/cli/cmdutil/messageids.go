@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/internal/model"
+	"parley/broker"
 )
 
 // MessageIDFlag adds --id to a command that names messages by sequence number, and returns the command.
@@ -31,6 +31,6 @@ func ExpectMessageIDs(cmd *cobra.Command, seqs ...int64) error {
 	for i, seq := range seqs {
 		byNumber[seq] = ids[i]
 	}
-	cmd.SetContext(model.WithMessageIDs(cmd.Context(), byNumber))
+	cmd.SetContext(broker.WithMessageIDs(cmd.Context(), byNumber))
 	return nil
 }

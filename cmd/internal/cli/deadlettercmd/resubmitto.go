@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/term"
 	"parley/internal/model"
@@ -51,7 +52,7 @@ func (r *resubmission) moveMatches(cmd *cobra.Command, c *cmdutil.Link, path str
 			expected[seq] = ids[seq]
 		}
 		var results []api.Resubmitted
-		results, err = c.Admin.Resubmit(model.WithMessageIDs(cmd.Context(), expected), api.ResubmitRequest{Path: path, SequenceNumbers: chunk, To: r.to, Progress: progress.Add})
+		results, err = c.Admin.Resubmit(broker.WithMessageIDs(cmd.Context(), expected), api.ResubmitRequest{Path: path, SequenceNumbers: chunk, To: r.to, Progress: progress.Add})
 		for _, result := range results {
 			if t.Note(result.Err); result.Err != nil {
 				resubmitRow(r.out, p, result)

@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/api"
+	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/internal/model"
 )
 
 // command is the group for one message that is named by its sequence number.
@@ -93,7 +93,7 @@ message instead. An event records who ran the command.`,
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			ctx := cmd.Context()
 			if m, err := c.Admin.Message(ctx, args[0], seq); err == nil { // the prompt may wait for long
-				ctx = model.WithMessageIDs(ctx, map[int64]string{seq: m.Stored.MessageID})
+				ctx = broker.WithMessageIDs(ctx, map[int64]string{seq: m.Stored.MessageID})
 			}
 			if err := sure.Ask("permanently deletes message %d of %s", seq, args[0]); err != nil {
 				return err

@@ -1,4 +1,4 @@
-package broker_test
+package model_test
 
 import (
 	"encoding/json"

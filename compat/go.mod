@@ -17,7 +17,6 @@ require (
 	github.com/jackc/pgx/v5 v5.14.1 // indirect
 	github.com/moby/sys/atomicwriter v0.3.0 // indirect
 	github.com/moby/sys/sequential v0.8.0 // indirect
-	github.com/robfig/cron/v3 v3.0.1 // indirect
 	github.com/yuin/gopher-lua v1.1.2 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
 	golang.org/x/mod v0.44.0 // indirect

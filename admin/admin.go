@@ -19,6 +19,7 @@ import (
 
 // Admin operates one namespace. It is safe for concurrent use.
 type Admin struct {
+	//lint:ignore U1000 package hidden reaches it by a method
 	hiddenUseCases
 
 	client *client.Client

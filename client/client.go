@@ -51,6 +51,7 @@ func URLForms() []string {
 
 // Client is a connection pool to one namespace. It is safe for concurrent use, and combines concurrent sends into fewer Redis calls.
 type Client struct {
+	//lint:ignore U1000 package hidden reaches it by a method
 	parts
 	broker  *redisbroker.Broker
 	options Options

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
@@ -52,11 +53,16 @@ func newBuild(name string, source func() (string, error)) *build {
 	b.binary = sync.OnceValues(b.compileParley)
 	b.nodeProject = sync.OnceValues(b.installNodeClient)
 	b.connected = sync.OnceValues(func() (string, error) {
-		source, err := filepath.Abs("testdata/connected/main.go")
+		source, err := filepath.Abs("testdata/connected")
 		if err != nil {
 			return "", err
 		}
-		return b.compile("connected", "go", "build", "-buildvcs=false", source)
+		protocol := "protocol.go"
+		dir, _ := b.source() // compile reports its error
+		if _, missing := os.Stat(filepath.Join(dir, "internal", "model")); missing != nil {
+			protocol = "oldprotocol.go"
+		}
+		return b.compile("connected", "go", "build", "-buildvcs=false", filepath.Join(source, "main.go"), filepath.Join(source, protocol))
 	})
 	b.sqlPlugin, b.workflowPlugin, b.tenantPlugin = b.testdataPlugin("bank"), b.testdataPlugin("workflow"), b.testdataPlugin("tenant")
 	b.batchPlugin = b.testdataPlugin("batch")
@@ -100,14 +106,14 @@ func (b *build) compilePlugin(name, path string) (string, error) {
 		"go", "build", "-buildvcs=false", "-buildmode=c-shared", "-trimpath", "-ldflags=-w", path)
 }
 
-// compile runs a go build command that ends with a package. The output stays in the source tree, so that the next run skips the link.
+// compile runs a go build command. The output stays in the source tree, so that the next run skips the link.
 func (b *build) compile(name string, command ...string) (string, error) {
 	dir, err := b.source()
 	if err != nil {
 		return "", err
 	}
-	out, last := filepath.Join(dir, "bin", "compat", name), len(command)-1
-	return out, runIn(dir, append(command[:last:last], "-o", out, command[last])...)
+	out := filepath.Join(dir, "bin", "compat", name)
+	return out, runIn(dir, slices.Insert(command, slices.Index(command, "build")+1, "-o", out)...)
 }
 
 // checkOut extracts a commit, always to the same folder, where later runs find what was built from it.

@@ -9,6 +9,7 @@ import (
 
 // Telemetry exports the spans and metrics of a client; pass it to WithTelemetry. It is safe for concurrent use.
 type Telemetry struct {
+	//lint:ignore U1000 package hidden reaches it by a method
 	observer
 	pipeline *Pipeline
 }

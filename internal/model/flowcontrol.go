@@ -42,7 +42,7 @@ func ParseRate(text string) (broker.Rate, error) {
 	if periodErr != nil || countErr != nil && !errors.Is(countErr, strconv.ErrRange) {
 		return broker.Rate{}, broker.ErrInvalid.With("rate %.60q: write a whole number of messages per period, such as 50/s, 100/m, 1000/h or 5/10s", text)
 	}
-	r := broker.Rate{int(n), per}
+	r := broker.Rate{Count: int(n), Per: per}
 	if problem := exceededRateBound(r); problem != "" {
 		return broker.Rate{}, broker.ErrInvalid.With("rate %.60q: %s", text, problem)
 	}

@@ -23,7 +23,7 @@ func Endpoint(e *broker.Endpoint) api.Endpoint {
 
 // Timer returns the timer of e.
 func Timer(e *broker.Endpoint) api.Timer {
-	return api.Timer{e.Handle, api.Time(e.TimerDue), e.TimerCron}
+	return api.Timer{ConversationHandle: e.Handle, TimerDue: api.Time(e.TimerDue), TimerCron: e.TimerCron}
 }
 
 // Dialog converts a conversation. The requested side comes first in sides.
@@ -65,8 +65,9 @@ func noteWorst(j *api.Dialog, m *broker.Message) {
 // newDialogSide converts s.
 func newDialogSide(s *broker.DialogSide) api.DialogSide {
 	return api.DialogSide{
-		Endpoint(&s.Endpoint), string(s.QueueStatus), append([]int64{}, s.ParkedBy...), State(s.GroupState), newWaitingMessages(s.Messages),
-		api.Transmission{s.InTransmission, s.TransmitStatus, api.Time(s.NextTry), newWaitingMessages(s.Transit)},
+		Endpoint: Endpoint(&s.Endpoint), QueueStatus: string(s.QueueStatus), ParkedBy: append([]int64{}, s.ParkedBy...), GroupState: State(s.GroupState),
+		Messages:     newWaitingMessages(s.Messages),
+		Transmission: api.Transmission{Waiting: s.InTransmission, Status: s.TransmitStatus, NextTry: api.Time(s.NextTry), Messages: newWaitingMessages(s.Transit)},
 	}
 }
 
@@ -76,8 +77,9 @@ func newWaitingMessages(messages []broker.Message) []api.WaitingMessage {
 	for i := range messages {
 		m := &messages[i]
 		list = append(list, api.WaitingMessage{
-			m.SequenceNumber, m.MessageSeq, m.MessageID, m.Type, string(m.Status), api.Time(m.EnqueuedAt), m.DeliveryCount, m.PoisonCount,
-			m.LastError, TraceID(m),
+			SequenceNumber: m.SequenceNumber, MessageSequenceNumber: m.MessageSeq, MessageID: m.MessageID, MessageType: m.Type, Status: string(m.Status),
+			EnqueuedTime: api.Time(m.EnqueuedAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount,
+			LastError: m.LastError, TraceID: TraceID(m),
 		})
 	}
 	return list

@@ -70,10 +70,13 @@ func SortIncidents(incidents []api.Incident) {
 
 // AuditSummary summarizes r.
 func AuditSummary(r broker.AuditReport) api.AuditSummary {
-	return api.AuditSummary{r.Queues, r.Messages, r.Conversations, len(r.Differences), len(r.Repaired), append([]string{}, r.Unsettled...)}
+	return api.AuditSummary{
+		Queues: r.Queues, Messages: r.Messages, Conversations: r.Conversations, Differences: len(r.Differences), Repaired: len(r.Repaired),
+		Unsettled: append([]string{}, r.Unsettled...),
+	}
 }
 
 // AuditDifference converts d. outcome is "wrong" or "repaired".
 func AuditDifference(d broker.Difference, outcome string) api.AuditDifference {
-	return api.AuditDifference{d.Queue, d.Rule, d.Want, d.Got, outcome}
+	return api.AuditDifference{Queue: d.Queue, Rule: d.Rule, Want: d.Want, Got: d.Got, Outcome: outcome}
 }

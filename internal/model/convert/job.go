@@ -16,7 +16,7 @@ import (
 // Job converts a job of queue.
 func Job(queue string, j *broker.Job) api.Job {
 	job := api.Job{
-		JobRef: api.JobRef{queue, j.ID, j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
+		JobRef: api.JobRef{Queue: queue, ID: j.ID, UID: j.UID}, Status: j.Status, Attempts: j.Attempt, AttemptHistory: newAttempts(j.Attempts),
 		SequenceNumber: j.SequenceNumber, Retryable: (!j.Cancelling || j.Version != "") && (j.DeadLettered || j.Status == broker.JobRetrying), Cancelling: j.Cancelling,
 		After: j.After, AlsoCancelled: j.AlsoCancelled, TraceID: j.TraceID, Version: j.Version, EndedBy: j.EndedBy, WaitsFor: j.WaitsFor, Stored: j,
 		CreatedTime: api.Time(j.CreatedAt), ScheduledTime: api.Time(j.DueAt), StartedTime: api.Time(j.StartedAt), FinishedTime: api.Time(j.FinishedAt),
@@ -94,7 +94,10 @@ func newJobSettings(s broker.JobSettings) *api.JobSettings {
 	if !s.On() {
 		return nil
 	}
-	settings := &api.JobSettings{Retention: s.Retention.String(), MaxFinished: s.MaxFinished, MaxWait: s.MaxWait.String(), KeepInput: !s.DropInput, MaxFinishedBytes: s.FinishedByteLimit()}
+	settings := &api.JobSettings{
+		Retention: s.Retention.String(), MaxFinished: s.MaxFinished, MaxWait: s.MaxWait.String(), KeepInput: !s.DropInput,
+		MaxFinishedBytes: s.FinishedByteLimit(),
+	}
 	if s.History.Database != "" {
 		settings.HistoryDatabase, settings.HistoryKeep = s.History.Database, s.History.Keep.String()
 	}

@@ -17,7 +17,7 @@ import (
 func newAttempts(all []broker.Attempt) []api.Attempt {
 	var out []api.Attempt
 	for _, a := range all {
-		out = append(out, api.Attempt{api.Time(a.At), a.Host, a.Outcome, a.Text, a.Digest, a.TraceID})
+		out = append(out, api.Attempt{Time: api.Time(a.At), Host: a.Host, Outcome: a.Outcome, Text: a.Text, Digest: a.Digest, TraceID: a.TraceID})
 	}
 	return out
 }
@@ -26,7 +26,7 @@ func newAttempts(all []broker.Attempt) []api.Attempt {
 func rawFields(raw [][]byte) []api.RawField {
 	var out []api.RawField
 	for i := 1; i < len(raw); i += 2 {
-		out = append(out, api.RawField{raw[i-1], raw[i]})
+		out = append(out, api.RawField{Name: raw[i-1], Value: raw[i]})
 	}
 	return out
 }
@@ -55,7 +55,10 @@ func Message(m *broker.Message) api.Message {
 	j.AttemptHistory = newAttempts(m.Attempts)
 	if d := m.Dead; d != nil {
 		j.AttemptHistory = newAttempts(d.Attempts)
-		j.DeadLetter, j.LastError = &api.DeadLetter{d.Reason, d.Description, d.Source, d.Target, api.Time(d.At), "", rawFields(d.Raw), d.Parks}, d.LastError
+		j.DeadLetter, j.LastError = &api.DeadLetter{
+			Reason: d.Reason, Description: d.Description, Source: d.Source, Target: d.Target, DeadLetteredTime: api.Time(d.At), RawFields: rawFields(d.Raw),
+			Parks: d.Parks,
+		}, d.LastError
 		if d.TTL > 0 {
 			j.TimeToLive = d.TTL.String()
 		}
@@ -73,7 +76,7 @@ func TraceID(m *broker.Message) string {
 
 // newHolder converts h.
 func newHolder(h *broker.Holder) api.Holder {
-	return api.Holder{h.Name, HolderKind(h), h.Messages, api.Time(h.Since), api.Time(h.Until)}
+	return api.Holder{Name: h.Name, Kind: HolderKind(h), Messages: h.Messages, Since: api.Time(h.Since), Until: api.Time(h.Until)}
 }
 
 // HolderKind returns "host" for a host, and "client" for a receiver with lock tokens.

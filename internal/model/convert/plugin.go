@@ -30,7 +30,11 @@ func PluginVersion(d *model.Deployment, v *model.DeployedVersion) api.PluginVers
 		status = "shadow"
 	}
 	switched := cmp.Or(v.Switch, &model.Switch{})
-	return api.PluginVersion{d.Plugin, v.Digest, status, api.Time(v.DeployedAt()), v.Client, v.Bytes, v.From, v.Before, 0, v.Commit, v.Note, v.Release, promotedBy, switched.Client, api.Time(switched.Time)}
+	return api.PluginVersion{
+		Plugin: d.Plugin, SHA256: v.Digest, Status: status, Deployed: api.Time(v.DeployedAt()), Client: v.Client, Bytes: v.Bytes, Module: v.From,
+		Before: v.Before, Commit: v.Commit, Note: v.Note, Release: v.Release, PromotedBy: promotedBy, SwitchedBy: switched.Client,
+		Switched: api.Time(switched.Time),
+	}
 }
 
 // Trial returns the trial of d, with the most frequent difference first.
@@ -53,7 +57,7 @@ func Trial(d *model.Deployment, counts *model.Trial) *api.Trial {
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts.Differences)) {
 		f := counts.Differences[name]
-		j.Differences = append(j.Differences, api.FieldDifference{name, f.Count, f.Queue, f.SequenceNumber})
+		j.Differences = append(j.Differences, api.FieldDifference{Field: name, Count: f.Count, Queue: f.Queue, SequenceNumber: f.SequenceNumber})
 	}
 	slices.SortStableFunc(j.Differences, func(a, b api.FieldDifference) int { return int(b.Count - a.Count) })
 	return &j

@@ -13,7 +13,7 @@ import (
 func newBlockedTasks(q *broker.QueueInfo) []api.BlockedTask {
 	var tasks []api.BlockedTask
 	for _, t := range q.Blocked {
-		tasks = append(tasks, api.BlockedTask{t.Task, t.Reason, api.Time(t.Since)})
+		tasks = append(tasks, api.BlockedTask{Task: t.Task, Reason: t.Reason, Since: api.Time(t.Since)})
 	}
 	return tasks
 }
@@ -23,11 +23,12 @@ func Queue(q *broker.QueueInfo) api.Queue {
 	j := api.Queue{
 		Info: q,
 		Name: q.Name, Status: string(q.Status), Counts: api.Counts(q.Counts), Retention: q.Retention, Archive: q.Archive,
-		Poison:       api.PoisonHandling{broker.OnOff(q.Poison.On), q.Poison.Rollbacks, q.Poison.Scope},
+		Poison:       api.PoisonHandling{Status: broker.OnOff(q.Poison.On), Rollbacks: q.Poison.Rollbacks, Scope: q.Poison.Scope},
 		MaxDelivery:  q.MaxDelivery,
-		Retry:        api.RetryPolicy{q.Retry.Initial.String(), q.Retry.Max.String(), q.Retry.Multiplier, q.Retry.Jitter},
+		Retry:        api.RetryPolicy{Initial: q.Retry.Initial.String(), Max: q.Retry.Max.String(), Multiplier: q.Retry.Multiplier, Jitter: q.Retry.Jitter},
 		LockDuration: q.LockDuration.String(), MaxMessageSize: q.MaxMessageSize, MaxSize: q.MaxSize, DefaultTTL: q.DefaultTTL.String(),
-		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, SkipReplicas: q.SkipReplicas, PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
+		DeadLetterTTL: q.DeadLetterTTL, OnDeadLetter: q.AfterDeadLetter(), AutoEnd: q.AutoEnd, Durable: q.Durable, SkipReplicas: q.SkipReplicas,
+		PriorityAging: q.PriorityAging.String(), KeepDead: q.KeepDead.String(),
 		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
 		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
 		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,
@@ -58,7 +59,7 @@ func Queue(q *broker.QueueInfo) api.Queue {
 	j.Jobs = newJobSettings(q.Jobs)
 	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
 	for _, t := range q.Transmit {
-		j.Transmission = append(j.Transmission, api.TransmissionTarget{t.Target, t.Waiting, t.Status, api.Time(t.NextTry)})
+		j.Transmission = append(j.Transmission, api.TransmissionTarget{Target: t.Target, Waiting: t.Waiting, Status: t.Status, NextTry: api.Time(t.NextTry)})
 	}
 	return j
 }
@@ -66,9 +67,9 @@ func Queue(q *broker.QueueInfo) api.Queue {
 // FirstFailureLimit returns the limit that acts first. On a tie dead-lettering wins, because it keeps the queue running.
 func FirstFailureLimit(q *broker.QueueSettings) api.FailureLimit {
 	if q.Poison.On && q.Poison.Rollbacks < q.MaxDelivery {
-		return api.FailureLimit{"poison_message_handling", q.Poison.Rollbacks}
+		return api.FailureLimit{Rule: "poison_message_handling", At: q.Poison.Rollbacks}
 	}
-	return api.FailureLimit{"max_delivery_count", q.MaxDelivery}
+	return api.FailureLimit{Rule: "max_delivery_count", At: q.MaxDelivery}
 }
 
 // QueueState builds the state of q. serving lists the hosts for each path. It leaves the health empty.
@@ -95,10 +96,10 @@ func setFlowControl(j *api.Queue, q *broker.QueueInfo) {
 		j.NextToken = new(api.Time(q.NextToken))
 	}
 	if l := q.RateLimit; l != (broker.RateLimit{}) {
-		j.RateLimit = &api.RateLimit{l.Rate.String(), l.Burst}
+		j.RateLimit = &api.RateLimit{Rate: l.Rate.String(), Burst: l.Burst}
 	}
 	if f := q.Fairness; f.Key != "" {
-		j.Fairness = &api.Fairness{f.Key, f.MaxConcurrency, f.Rate.String(), f.Burst}
+		j.Fairness = &api.Fairness{Key: f.Key, MaxConcurrency: f.MaxConcurrency, Rate: f.Rate.String(), Burst: f.Burst}
 	}
 	for _, k := range q.LargestKeys {
 		j.LargestKeys = append(j.LargestKeys, api.KeyBacklog(k))
@@ -107,11 +108,17 @@ func setFlowControl(j *api.Queue, q *broker.QueueInfo) {
 
 // Topic converts q, which must be a topic.
 func Topic(q *broker.QueueInfo, subscriptions []string) api.Topic {
-	return api.Topic{q.Name, string(q.Status), api.Counts(q.Counts), append([]string{}, subscriptions...), q.Unrouted, q.Topic.Unrouted, q.Duplicates, newBlockedTasks(q), q.Topic.FilterDialect, q.Compression, q}
+	return api.Topic{
+		Topic: q.Name, Status: string(q.Status), Counts: api.Counts(q.Counts), Subscriptions: append([]string{}, subscriptions...), Unrouted: q.Unrouted,
+		UnroutedTo: q.Topic.Unrouted, Duplicates: q.Duplicates, Blocked: newBlockedTasks(q), Dialect: q.Topic.FilterDialect, Compression: q.Compression,
+		Info: q,
+	}
 }
 
 // Rule converts r.
-func Rule(r broker.Rule) api.Rule { return api.Rule{r.Name, FilterText(r), r.Action} }
+func Rule(r broker.Rule) api.Rule {
+	return api.Rule{Rule: r.Name, Filter: FilterText(r), Action: r.Action}
+}
 
 // FilterText returns the rule's condition without its action.
 func FilterText(r broker.Rule) string {

@@ -16,7 +16,6 @@ import (
 	"parley/broker"
 	"parley/internal/server/httpapi/internal/jsonlimit"
 	"parley/internal/text/timestamp"
-	timestamps "parley/internal/text/timestamp"
 )
 
 const (
@@ -98,7 +97,7 @@ func messageParameters(except ...string) []*huma.Param {
 }
 
 func setScheduledTime(m *api.Outgoing, value string) (err error) {
-	if m.At, err = timestamps.Parse(value); err != nil {
+	if m.At, err = timestamp.Parse(value); err != nil {
 		return fmt.Errorf("must be a timestamp such as 2026-01-31T02:00:00Z, got %.100q", value)
 	}
 	return nil

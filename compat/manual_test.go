@@ -46,6 +46,7 @@ func TestTheManualOfTheLastRelease(t *testing.T) {
 
 var (
 	fencedBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	htmlComment = regexp.MustCompile(`<!--.*?-->`) // no reader sees it
 	codeSpan    = regexp.MustCompile("`([^`\n]+)`")
 )
 
@@ -59,7 +60,7 @@ func userSnippets(t *testing.T, source string) (all []snippet) {
 		return err
 	}))
 	for _, page := range pages {
-		text := string(readFile(t, filepath.Join(source, page)))
+		text := htmlComment.ReplaceAllString(string(readFile(t, filepath.Join(source, page))), "")
 		for _, block := range fencedBlock.FindAllStringSubmatch(text, -1) {
 			all = append(all, snippet{page, block[1], block[2]})
 		}

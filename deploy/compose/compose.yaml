@@ -68,7 +68,7 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes:
       - ./prometheus/prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ../../tracing/dashboards/alerts.yml:/etc/prometheus/alerts.yml:ro
+      - ../helm/parley/dashboards/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/prometheus
 
   grafana:
@@ -81,7 +81,7 @@ services:
     volumes:
       - ./grafana/datasources:/etc/grafana/provisioning/datasources:ro
       - ./grafana/dashboards:/etc/grafana/provisioning/dashboards:ro
-      - ../../tracing/dashboards:/dashboards:ro
+      - ../helm/parley/dashboards:/dashboards:ro
 
 volumes:
   redis:

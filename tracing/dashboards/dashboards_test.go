@@ -106,11 +106,11 @@ func boards(t *testing.T) []board {
 	return all
 }
 
-// The chart has copies, because a symbolic link breaks when its folder is copied.
+// The chart has the files and this folder the links, because a symbolic link breaks when the chart is copied.
 func TestTheChartHasTheseFiles(t *testing.T) {
 	for _, name := range []string{"alerts.yml", "operations.json", "plugin.json"} {
 		if read(t, name) != read(t, "../../deploy/helm/parley/dashboards/"+name) {
-			t.Errorf("deploy/helm/parley/dashboards/%s must be a link to the file of this folder", name)
+			t.Errorf("%s must be a link to the file in deploy/helm/parley/dashboards", name)
 		}
 	}
 }

@@ -5,6 +5,7 @@ package guest
 import (
 	"os"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"testing"
 )
@@ -27,16 +28,17 @@ func TestYieldWakesNetworkReaders(t *testing.T) {
 		}
 	}()
 	const rounds = 50
-	yields := 0
+	yields := make([]int, rounds)
 	for i := range int64(rounds) {
 		if _, err := w.Write([]byte{0}); err != nil {
 			t.Fatal(err)
 		}
-		for ; reads.Load() <= i; yields++ {
+		for ; reads.Load() <= i; yields[i]++ {
 			yield()
 		}
 	}
-	if yields > 10*rounds {
-		t.Errorf("%d reads needed %d yields", rounds, yields)
+	// A round in which the system has preempted the reader's thread can take any number.
+	if slices.Sorted(slices.Values(yields))[rounds*3/4] > 10 {
+		t.Errorf("the reads needed %v yields", yields)
 	}
 }

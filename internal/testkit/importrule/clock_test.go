@@ -40,6 +40,7 @@ var timeOfDay = map[string]string{
 	"broker/redisbroker/internal/send/gather.go":         "how long a sender waits for its callers",
 	"broker/redisbroker/internal/conn/outage.go":         "how long ago an outage was",
 	"broker/redisbroker/internal/server/outage.go":       "how long an outage lasts",
+	"broker/redisbroker/internal/server/hooks.go":        "when a failed call began, for the length of an outage",
 	"broker/redisbroker/internal/conn/recovering.go":     "how long a call may wait",
 	"broker/redisbroker/internal/recovery/fence.go":      "how long ago all queues were checked, and a database was swept",
 	"broker/redisbroker/internal/transmit/drain.go":      "how long a sweep waits for transmissions",

@@ -47,8 +47,6 @@ func during(op string) string {
 
 const replicaText = "%s is a replica, which is read-only: connect to its master, or through Sentinel (redis-sentinel://)"
 
-func isReplica(at string) error { return broker.ErrUnreachable.With(replicaText, at) }
-
 // remedied returns the broker error with advice for a server error listed in remedies, or nil.
 func (s *Server) remedied(op, msg string) error {
 	at := redact(s.opt.URL)
@@ -73,9 +71,8 @@ func (s *Server) remedied(op, msg string) error {
 
 // unreachable returns the error for a failed connect. If the reply was not from Redis, it probes what is listening at the address.
 func (s *Server) unreachable(ctx context.Context, err error) error {
-	var known *broker.Error
 	t, perr := parseTarget(s.opt)
-	if ctx.Err() != nil || errors.As(err, &known) || perr != nil {
+	if ctx.Err() != nil || errors.As(err, new(*broker.Error)) || perr != nil {
 		return s.Fault("connect", err)
 	}
 	if t.MasterName != "" { // go-redis does not say whether a Sentinel or the master refused
@@ -83,8 +80,7 @@ func (s *Server) unreachable(ctx context.Context, err error) error {
 			return e
 		}
 	}
-	var answer redis.Error
-	if errors.As(err, &answer) {
+	if errors.As(err, new(redis.Error)) {
 		return s.Fault("connect", err)
 	}
 	if e := s.remedied("connect", err.Error()); e != nil { // a server reply wrapped in another error

@@ -9,15 +9,7 @@ import (
 )
 
 // ownCommandTable answers COMMAND where a Cluster's node rejects it. go-redis would otherwise ask three nodes again before each call.
-type ownCommandTable struct{}
-
-// DialHook changes nothing.
-func (ownCommandTable) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-// ProcessPipelineHook changes nothing.
-func (ownCommandTable) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
+type ownCommandTable struct{ noHook }
 
 // ProcessHook replaces the rejection with the key positions of the commands that Parley uses.
 func (ownCommandTable) ProcessHook(next redis.ProcessHook) redis.ProcessHook {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
@@ -80,34 +81,10 @@ func (s *systemConn) SyscallConn() (syscall.RawConn, error) {
 	return s.sys.SyscallConn()
 }
 
-// leaveReplicas is the hook that retires a client's connections after a READONLY error.
-type leaveReplicas struct{ conns *conns }
-
-// DialHook changes nothing.
-func (h leaveReplicas) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-// ProcessHook checks the replies of single commands.
-func (h leaveReplicas) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		err := next(ctx, cmd)
-		if err != nil && HasCode(err, "READONLY") {
-			h.conns.leave()
-		}
-		return err
-	}
-}
-
-// ProcessPipelineHook checks the replies of pipelines and transactions.
-func (h leaveReplicas) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return func(ctx context.Context, cmds []redis.Cmder) error {
-		err := next(ctx, cmds)
-		for _, cmd := range cmds {
-			if cmd.Err() != nil && HasCode(cmd.Err(), "READONLY") {
-				h.conns.leave()
-				break
-			}
-		}
-		return err
+// leaveReplicas retires the connections after a READONLY error.
+func (c *conns) leaveReplicas(_ time.Time, _ redis.Cmder, err error) {
+	if HasCode(err, "READONLY") {
+		c.leave()
 	}
 }
 
@@ -138,7 +115,7 @@ func (c *conns) newClient(t *target) redis.UniversalClient {
 		}
 	}
 	rdb := redis.NewUniversalClient(u)
-	rdb.AddHook(leaveReplicas{c})
+	rdb.AddHook(onFailure{note: c.leaveReplicas})
 	TellUnsent(rdb)
 	if cluster, ok := rdb.(*redis.ClusterClient); ok {
 		cluster.OnNewNode(func(node *redis.Client) {

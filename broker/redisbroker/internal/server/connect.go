@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -61,41 +63,28 @@ func (s *Server) admit(ctx context.Context) error {
 		return s.unreachable(ctx, err)
 	}
 	var away error
-	for i := range nodes {
-		n := &nodes[i]
-		if n.err != nil && s.cluster && Infrastructure(n.err) && !isDenial(n.err) {
+	for _, n := range nodes {
+		if s.cluster && Infrastructure(n.err) && !isDenial(n.err) {
 			away = n.err
-			continue
-		}
-		if n.err != nil {
+		} else if !n.answered() {
 			return s.unreachable(ctx, n.err)
 		}
 	}
-	if all := len(absent(nodes)) == len(nodes); all {
+	if !slices.ContainsFunc(nodes, node.answered) {
 		return s.unreachable(ctx, away)
 	}
-	for i := range nodes {
-		if n := &nodes[i]; n.err == nil {
-			if err := s.judge(n); err != nil {
-				return err
-			}
-			continue
+
+	for _, n := range nodes {
+		if !n.answered() {
+			s.Log("a node of the Cluster does not answer: its version, ACL permissions and eviction policy could not be checked", "node", n.addr)
+		} else if err := s.judge(&n); err != nil {
+			return err
 		}
-		s.Log("a node of the Cluster does not answer: its version, ACL permissions and eviction policy could not be checked", "node", nodes[i].addr)
 	}
 	return nil
 }
 
-// absent returns the nodes that could not be queried.
-func absent(nodes []node) []node {
-	var out []node
-	for i := range nodes {
-		if nodes[i].err != nil {
-			out = append(out, nodes[i])
-		}
-	}
-	return out
-}
+func (n node) answered() bool { return n.err == nil }
 
 // judge returns an error if Parley cannot work on the reachable node n.
 func (s *Server) judge(n *node) error {
@@ -109,12 +98,12 @@ func (s *Server) judge(n *node) error {
 	case n.mode == "cluster" && !s.cluster:
 		return broker.ErrInvalid.With("the server at %s is a Cluster: use redis-cluster:// in the URL", at)
 	case n.role != "" && n.role != "master":
-		return isReplica(at)
+		return broker.ErrUnreachable.With(replicaText, at)
 	}
-	if major, _, _ := strings.Cut(n.version, "."); n.version != "" {
-		if v, err := strconv.Atoi(major); err == nil && v < leastMajor {
-			return broker.ErrInvalid.With("the server at %s is %s %s: use Redis 7 or later, or Valkey", at, n.product, n.version)
-		}
+
+	major, _, _ := strings.Cut(n.version, ".")
+	if v, err := strconv.Atoi(major); err == nil && v < leastMajor {
+		return broker.ErrInvalid.With("the server at %s is %s %s: use Redis 7 or later, or Valkey", at, n.product, n.version)
 	}
 	if len(n.unsupported) > 0 {
 		return broker.ErrRights.With("the server at %s does not support %s, which Parley needs: check rename-command, or use another server", at, strings.Join(n.unsupported, ", "))
@@ -167,10 +156,7 @@ func (s *Server) lookAtNodes(ctx context.Context) ([]node, error) {
 // patientLoading returns a function that retries a call while the server is loading its data. All calls share the timeout from
 // Options. It logs once that it is waiting.
 func (s *Server) patientLoading() func(ctx context.Context, call func() error) error {
-	limit := s.opt.Loading
-	if limit == 0 {
-		limit = loadingWait
-	}
+	limit := cmp.Or(s.opt.Loading, loadingWait)
 	until := time.Now().Add(limit)
 	var say sync.Once
 	return func(ctx context.Context, call func() error) error {
@@ -182,7 +168,7 @@ func (s *Server) patientLoading() func(ctx context.Context, call func() error) e
 			say.Do(func() {
 				s.Log("Redis is loading its data: waiting for it", "server", redact(s.opt.URL), "at_most", limit)
 			})
-			if sleep.For(ctx, loadingPoll); ctx.Err() != nil || time.Now().After(until) {
+			if !sleep.For(ctx, loadingPoll) || time.Now().After(until) {
 				return broker.ErrUnreachable.With("Redis at %s is still loading its data after %v; try again when it has finished", redact(s.opt.URL), limit)
 			}
 		}
@@ -197,10 +183,7 @@ func askNode(ctx context.Context, s *Server, c *redis.Client, load func(context.
 	n.err = load(ctx, func() error {
 		lacks = can.question(ctx)
 		hello = redis.NewCmd(ctx, "hello", c.Options().Protocol)
-		_, _ = c.Pipelined(ctx, func(p redis.Pipeliner) error {
-			_ = p.Process(ctx, hello)
-			return p.Process(ctx, lacks)
-		})
+		_, _ = c.Pipelined(ctx, func(pipe redis.Pipeliner) error { return pipe.BatchProcess(ctx, hello, lacks) })
 		if err := lacks.Err(); !IsNil(err) && failureOf(err) == refusedForUs && !isDenial(err) {
 			// Some managed services reject a script without keys. A key is the fallback since it selects the node and needs a permission.
 			lacks = can.question(ctx, s.ns.Key("version"))
@@ -211,18 +194,15 @@ func askNode(ctx context.Context, s *Server, c *redis.Client, load func(context.
 		}
 		return nil
 	})
-	n.readHello(hello)
+	said := helloFields(hello)
+	n.product, n.version, n.mode, n.role = said["server"], said["version"], said["mode"], said["role"]
 	if n.err != nil {
 		if n.mode == "sentinel" { // a Sentinel runs no scripts, so its error is expected
 			n.err = nil
 		}
 		return n
 	}
-	user := c.Options().Username
-	if user == "" {
-		user = "default"
-	}
-	n.lacks, n.err = can.lacking(lacks, user)
+	n.lacks, n.err = can.lacking(lacks, cmp.Or(c.Options().Username, "default"))
 	n.classifyCommands()
 	s.noInfo.Store(!n.has("info"))
 	s.noWait.Store(!n.has("wait"))
@@ -232,8 +212,8 @@ func askNode(ctx context.Context, s *Server, c *redis.Client, load func(context.
 	return n
 }
 
-// readHello reads what the answer to HELLO tells. Some proxies do not know it.
-func (n *node) readHello(cmd *redis.Cmd) {
+// helloFields reads the answer to HELLO. Some proxies do not know it.
+func helloFields(cmd *redis.Cmd) map[string]string {
 	said := map[string]string{}
 	switch v := cmd.Val().(type) {
 	case map[any]any:
@@ -245,23 +225,19 @@ func (n *node) readHello(cmd *redis.Cmd) {
 			said[fmt.Sprint(v[i])] = fmt.Sprint(v[i+1])
 		}
 	}
-	n.product, n.version, n.mode, n.role = said["server"], said["version"], said["mode"], said["role"]
+	return said
 }
 
 // evictionPolicy reads the eviction policy with a command that the user is permitted to run, since a denied one would add an entry
 // to the ACL LOG.
 func (n *node) evictionPolicy(ctx context.Context, c Client) string {
 	if n.has("info") {
-		if text, err := c.Info(ctx, "memory").Result(); err == nil {
-			if p := parseInfo(text)["maxmemory_policy"]; p != "" {
-				return p
-			}
+		if policy := parseInfo(c.Info(ctx, "memory").Val())["maxmemory_policy"]; policy != "" {
+			return policy
 		}
 	}
 	if n.config {
-		if v, err := c.ConfigGet(ctx, "maxmemory-policy").Result(); err == nil {
-			return v["maxmemory-policy"]
-		}
+		return c.ConfigGet(ctx, "maxmemory-policy").Val()["maxmemory-policy"]
 	}
 	return ""
 }

@@ -62,10 +62,9 @@ func (l *Line) Renew(ctx context.Context, opt Options) error {
 
 // Peers returns the address of every server that this line has connected to.
 func (l *Line) Peers() (peers []netip.AddrPort) {
-	l.conns.peers.Range(func(peer, _ any) bool {
+	for peer := range l.conns.peers.Range {
 		peers = append(peers, peer.(netip.AddrPort))
-		return true
-	})
+	}
 	return peers
 }
 

@@ -28,11 +28,6 @@ const (
 	outcomeUnknown
 )
 
-// String names a failure in texts of tests.
-func (f failure) String() string {
-	return [...]string{"none", "refused for a reason of ours", "refused whole", "outcome unknown"}[f]
-}
-
 // passing are the transient error codes with which a server rejects a command before executing any of it. A script that
 // has already written never fails with one of them.
 var passing = map[string]bool{
@@ -43,12 +38,11 @@ var passing = map[string]bool{
 // failureOf classifies the error of a call.
 func failureOf(err error) failure {
 	var answer redis.Error
-	var ours *broker.Error
 	var dial *net.OpError
 	switch {
 	case err == nil:
 		return noFailure
-	case errors.As(err, &ours), errors.Is(err, redis.ErrClosed):
+	case errors.As(err, new(*broker.Error)), errors.Is(err, redis.ErrClosed):
 		return refusedForUs
 	case errors.As(err, &answer):
 		if passes(answer.Error()) {
@@ -114,8 +108,7 @@ type Pauses struct{ Tries int }
 // Wait waits before the next try, and reports false when ctx ended.
 func (p *Pauses) Wait(ctx context.Context) bool {
 	p.Tries++
-	sleep.For(ctx, min(time.Duration(p.Tries)*firstPause, lastPause))
-	return ctx.Err() == nil
+	return sleep.For(ctx, min(time.Duration(p.Tries)*firstPause, lastPause))
 }
 
 // Patiently retries call while again accepts its error, until it succeeds or limit has passed.

@@ -98,3 +98,7 @@ func TestALimitOfOursIsASilentServerAndNotACallerThatGaveUp(t *testing.T) {
 		t.Errorf("after the caller's deadline: %v", err)
 	}
 }
+
+func (f failure) String() string {
+	return [...]string{"none", "refused for a reason of ours", "refused whole", "outcome unknown"}[f]
+}

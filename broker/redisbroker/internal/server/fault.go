@@ -16,16 +16,11 @@ import (
 
 // Fault converts a go-redis error to a broker error that names the server but never a password.
 func (s *Server) Fault(op string, err error) error {
-	if err == nil || callerGaveUp(err) {
-		return err
-	}
-	var be *broker.Error
-	if errors.As(err, &be) {
+	if err == nil || callerGaveUp(err) || errors.As(err, new(*broker.Error)) {
 		return err
 	}
 	msg := err.Error()
-	switch {
-	case IsFull(err):
+	if IsFull(err) {
 		return broker.ErrQuota.With("Redis at %s is full, and evicting this namespace's finished jobs cannot make room. If other namespaces share it, "+
 			"a retry in a few seconds may succeed, since their hosts evict their own. Otherwise raise its maxmemory, or remove what "+
 			"parley queue memory shows by receiving or purging messages and dead letters, or by ending workflows and dialogs", redact(s.opt.URL))
@@ -36,8 +31,7 @@ func (s *Server) Fault(op string, err error) error {
 	if _, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err); isUntrusted {
 		return broker.ErrUnreachable.With("%sa server of %s %s", during(op), redact(s.opt.URL), refusedTLS(err, s.opt.Credentials.Cert != ""))
 	}
-	var answer redis.Error
-	switch refused := errors.As(err, &answer); {
+	switch refused := errors.As(err, new(redis.Error)); {
 	case Migrating(err):
 		return fmt.Errorf("%w: %w", broker.ErrUnreachable.With("%sa hash slot of %s is migrating", during(op), redact(s.opt.URL)), errMigrating)
 	case refused && PassesBy(err):

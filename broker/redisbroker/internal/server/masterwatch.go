@@ -68,7 +68,7 @@ func (l *Line) pollSentinel(ctx context.Context, addr string) {
 	sentinel := l.sentinelAt(addr)
 	defer func() { _ = sentinel.Close() }()
 	known := ""
-	for sleep.For(ctx, masterPoll); ctx.Err() == nil; sleep.For(ctx, masterPoll) {
+	for sleep.For(ctx, masterPoll) {
 		at, err := sentinel.GetMasterAddrByName(ctx, l.target.MasterName).Result()
 		if err != nil || len(at) != 2 {
 			continue // the master may be fine; if it is not, its own calls report that

@@ -81,10 +81,7 @@ func (s *Server) EachKey(ctx context.Context, prefix string, f func(keys []strin
 
 // EachMaster calls f with the server, or concurrently with each master of a Cluster, and returns the first error.
 func (s *Server) EachMaster(ctx context.Context, f func(redis.Cmdable) error) error {
-	if cc, ok := s.rdb.(*redis.ClusterClient); ok {
-		return cc.ForEachMaster(ctx, func(_ context.Context, c *redis.Client) error { return f(c) })
-	}
-	return f(s.rdb)
+	return eachMaster(ctx, s, func(_ context.Context, c *redis.Client) error { return f(c) })
 }
 
 // SeekNode reloads a Cluster's slot map after a node did not answer, since its replica may have taken over. go-redis does that only for
@@ -95,10 +92,7 @@ func (s *Server) SeekNode(err error) {
 	}
 }
 
-func globEscape(s string) string {
-	r := strings.NewReplacer("*", "\\*", "?", "\\?", "[", "\\[", "]", "\\]", "\\", "\\\\")
-	return r.Replace(s)
-}
+var globEscape = strings.NewReplacer("*", "\\*", "?", "\\?", "[", "\\[", "]", "\\]", "\\", "\\\\").Replace
 
 // eachMaster visits the server, or all masters of a Cluster at once.
 func eachMaster(ctx context.Context, s *Server, visit func(context.Context, *redis.Client) error) error {

@@ -20,7 +20,7 @@ const (
 // Outage is a period in which this client's calls failed because of Redis or the network.
 type Outage struct{ From, To time.Time }
 
-// outages is a hook that records the latest outage: of each hash tag on a sharded server, else of the whole server.
+// outages records the latest outage: of each hash tag on a sharded server, else of the whole server.
 type outages struct {
 	perTag bool
 	mu     sync.Mutex // guards latest
@@ -62,29 +62,4 @@ func (h *outages) note(start time.Time, cmd redis.Cmder, err error) {
 	}
 	o.To = time.Now()
 	h.latest[scope] = o
-}
-
-// DialHook implements redis.Hook.
-func (h *outages) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-// ProcessHook implements redis.Hook.
-func (h *outages) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		start := time.Now()
-		err := next(ctx, cmd)
-		h.note(start, cmd, err)
-		return err
-	}
-}
-
-// ProcessPipelineHook implements redis.Hook.
-func (h *outages) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return func(ctx context.Context, cmds []redis.Cmder) error {
-		start := time.Now()
-		err := next(ctx, cmds)
-		for _, cmd := range cmds {
-			h.note(start, cmd, cmd.Err())
-		}
-		return err
-	}
 }

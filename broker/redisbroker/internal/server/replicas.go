@@ -69,7 +69,7 @@ func (s *Server) WatchReplicas(ctx, life context.Context, onLoss func(server str
 		m.awaited++ // the promoted replica may have left before this client could see it
 	}
 	go func() {
-		for sleep.For(life, probeEvery); life.Err() == nil; sleep.For(life, probeEvery) {
+		for sleep.For(life, probeEvery) {
 			r.probeAll(life)
 		}
 	}()

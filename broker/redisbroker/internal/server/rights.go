@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -84,12 +85,7 @@ type Rights struct {
 }
 
 // userOf is the name of the user of a URL.
-func userOf(t *target) string {
-	if t.Username == "" {
-		return "default"
-	}
-	return t.Username
-}
+func userOf(t *target) string { return cmp.Or(t.Username, "default") }
 
 // Line returns the Redis command that grants these permissions to the user.
 func (r Rights) Line() string {
@@ -216,45 +212,6 @@ func isDenial(err error) bool {
 	return err != nil && (denial.MatchString(err.Error()) || badCredentials.MatchString(err.Error()))
 }
 
-// noticeDenials is the hook that notifies WatchRights of permission denials.
-type noticeDenials struct{ denied chan<- struct{} }
-
-func (h noticeDenials) look(err error) {
-	if isDenial(err) {
-		select {
-		case h.denied <- struct{}{}:
-		default: // a notification is already pending
-		}
-	}
-}
-
-// DialHook changes nothing.
-func (h noticeDenials) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-// ProcessHook checks the replies of single commands.
-func (h noticeDenials) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		err := next(ctx, cmd)
-		if err != nil {
-			h.look(err)
-		}
-		return err
-	}
-}
-
-// ProcessPipelineHook checks the replies of pipelines and transactions.
-func (h noticeDenials) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return func(ctx context.Context, cmds []redis.Cmder) error {
-		err := next(ctx, cmds)
-		for _, cmd := range cmds {
-			if cmd.Err() != nil {
-				h.look(cmd.Err())
-			}
-		}
-		return err
-	}
-}
-
 // rightsEvery is how often WatchRights checks without a denial: a denied pub/sub notification fails no call, so it would go unnoticed.
 const rightsEvery = time.Minute
 
@@ -296,4 +253,11 @@ func (s *Server) checkLogin(ctx context.Context) error {
 }
 
 // NoticeDenial notifies WatchRights if err is a permission denial.
-func (s *Server) NoticeDenial(err error) { noticeDenials{s.denied}.look(err) }
+func (s *Server) NoticeDenial(err error) {
+	if isDenial(err) {
+		select {
+		case s.denied <- struct{}{}:
+		default: // a notification is already pending
+		}
+	}
+}

@@ -1,10 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
-	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -26,35 +26,23 @@ func (c *conns) greet(ctx context.Context, cn *redis.Conn, name string) error {
 // bySentinel reports whether the reply to HELLO came from a Sentinel. A connection to a master is already authenticated,
 // so only a Sentinel asks for credentials.
 func bySentinel(said *redis.Cmd) bool {
-	switch v := said.Val().(type) {
-	case map[any]any:
-		return v["mode"] == "sentinel"
-	case []any:
-		i := slices.Index(v, any("mode"))
-		return i >= 0 && i+1 < len(v) && v[i+1] == "sentinel"
-	}
-	return HasCode(said.Err(), "NOAUTH")
+	return helloFields(said)["mode"] == "sentinel" || HasCode(said.Err(), "NOAUTH")
 }
 
 // unlead explains why a URL's Sentinels led to no responsive master, after a call failed with err. It returns nil if the master itself rejected
 // the call.
 func unlead(ctx context.Context, t *target, err error) error {
-	var answer redis.Error
 	var first string
 	for _, addr := range t.Addrs {
 		master, why := askSentinel(ctx, t, addr)
 		if why == "" {
-			if why = whoAnswers(ctx, master, t.TLSConfig); why == "" && errors.As(err, &answer) {
+			if why = whoAnswers(ctx, master, t.TLSConfig); why == "" && errors.As(err, new(redis.Error)) {
 				return nil
 			}
-			if why == "" {
-				why = "does not answer: is it running, and reachable from this machine?"
-			}
+			why = cmp.Or(why, "does not answer: is it running, and reachable from this machine?")
 			return broker.ErrUnreachable.With("the master %q, which the Sentinel at %s says is at %s, %s", t.MasterName, addr, master, why)
 		}
-		if first == "" {
-			first = "the Sentinel at " + addr + " " + why
-		}
+		first = cmp.Or(first, "the Sentinel at "+addr+" "+why)
 	}
 	return broker.ErrUnreachable.With("%s", first)
 }
@@ -81,8 +69,5 @@ func askSentinel(ctx context.Context, t *target, addr string) (master, why strin
 	case strings.Contains(strings.ToLower(err.Error()), "unknown command 'sentinel'"):
 		return "", "is not a Sentinel: use redis:// in the URL, or the addresses of Sentinels"
 	}
-	if why = whoAnswers(context.WithoutCancel(ctx), addr, t.TLSConfig); why == "" {
-		why = "does not answer: is it running there?"
-	}
-	return "", why
+	return "", cmp.Or(whoAnswers(context.WithoutCancel(ctx), addr, t.TLSConfig), "does not answer: is it running there?")
 }

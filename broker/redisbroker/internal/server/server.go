@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -43,8 +44,10 @@ func (s *Server) Connect(ctx context.Context) error {
 	if err := s.admit(ctx); err != nil {
 		return err
 	}
-	s.rdb.AddHook(noticeDenials{s.denied})
-	s.rdb.AddHook(s.outages)
+	s.rdb.AddHook(onFailure{note: func(start time.Time, cmd redis.Cmder, err error) {
+		s.outages.note(start, cmd, err)
+		s.NoticeDenial(err)
+	}})
 	return nil
 }
 

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 )
 
 // tellUnsent is a hook that sets the error on each command of a pipeline that was never sent. go-redis leaves them without one if the connect
-// failed, for instance on a wrong password, so they would look answered.
-type tellUnsent struct{}
+// failed, for instance on a wrong password, so they would look answered. A single command has its error.
+type tellUnsent struct{ noHook }
 
 // TellUnsent installs the tellUnsent hook on a client and on the clients of its nodes.
 func TellUnsent(rdb redis.UniversalClient) {
@@ -31,20 +32,12 @@ func (tellUnsent) DialHook(next redis.DialHook) redis.DialHook {
 	}
 }
 
-// ProcessHook changes nothing: a single command has its error.
-func (tellUnsent) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
-
 // ProcessPipelineHook handles pipelines and transactions. One that was sent and failed already has a command with an error.
 func (tellUnsent) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		err := next(ctx, cmds)
-		if err == nil {
-			return nil
-		}
-		for _, cmd := range cmds {
-			if cmd.Err() != nil {
-				return err
-			}
+		if err == nil || slices.ContainsFunc(cmds, func(cmd redis.Cmder) bool { return cmd.Err() != nil }) {
+			return err
 		}
 		for _, cmd := range cmds {
 			cmd.SetErr(err)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"maps"
@@ -50,9 +51,7 @@ func parseTarget(opt Options) (*target, error) {
 		return nil, err
 	}
 	c := &opt.Credentials
-	if c.Password != "" {
-		t.Password = c.Password
-	}
+	t.Password = cmp.Or(c.Password, t.Password)
 	if t.MasterName == "" && c.SentinelUser+c.SentinelPassword != "" {
 		return nil, broker.ErrInvalid.With("a Sentinel user or password requires a Sentinel URL: use %s", formOf("redis-sentinel"))
 	}

@@ -128,19 +128,13 @@ func banner(ctx context.Context, addr string) (said []byte, err error) {
 		return nil, err
 	}
 	defer func() { _ = c.Close() }()
-	said, _ = ping(c) // an error without bytes counts as silence
-	return said, nil
-}
 
-// ping sends a PING and returns the raw reply.
-func ping(c net.Conn) ([]byte, error) {
 	_ = c.SetDeadline(time.Now().Add(askWait))
-	if _, err := c.Write([]byte("PING\r\n")); err != nil {
-		return nil, err
+	said, n := make([]byte, 256), 0
+	if _, err := c.Write([]byte("PING\r\n")); err == nil {
+		n, _ = c.Read(said)
 	}
-	buf := make([]byte, 256)
-	n, err := c.Read(buf)
-	return buf[:n], err
+	return said[:n], nil // an error without bytes counts as silence
 }
 
 // speaksTLS reports whether a TLS server listens at addr. Its identity is not verified: nothing is sent to it.

@@ -18,29 +18,29 @@ var (
 
 // forms reads what a key holds in a field, and writes it anew.
 var forms = map[string]func(field, v string) string{
-	"lock": func(_, v string) string { return record.ParseLock(v).String() },
-	"ep":   func(_, v string) string { return record.ParseEndpoint(v).String() },
+	"lock": func(_, v string) string { return formatLock(record.ParseLock(v)) },
+	"ep":   func(_, v string) string { return formatEndpoint(record.ParseEndpoint(v)) },
 	"cv": func(_, v string) string {
 		c, _ := record.ParseConversation(v)
-		return c.String()
+		return formatConversation(c)
 	},
 	"att": func(field, v string) string {
 		if record.IsLastError(field) {
 			return v
 		}
 		a, _ := record.ParseAttempts(v)
-		return a.String()
+		return formatAttempts(a)
 	},
 	"win": func(reader, v string) string {
 		if record.IsToken(reader) && !strings.HasPrefix(v, "#") { // a token of the first release has a reader's window
-			return record.ParseToken(v).String()
+			return formatToken(record.ParseToken(v))
 		}
-		return record.ParseWindow(v).String()
+		return formatWindow(record.ParseWindow(v))
 	},
 	"pk": func(_, v string) string {
 		var all []string
 		for _, p := range record.ParseParkings(v) {
-			all = append(all, p.String())
+			all = append(all, formatParking(p))
 		}
 		return strings.Join(all, " ")
 	},

@@ -171,8 +171,8 @@ func scriptsAgree(tb testing.TB, url string) func(*rapid.T) {
 		token := record.Token{Size: int(anyNumber.Draw(t, "size")), Ref: anyRef(t).String(), Group: anyGroup(t), Client: anyText.Draw(t, "client")}
 		atts := record.Attempts{Deliveries: int(anyNumber.Draw(t, "deliveries")), Rollbacks: int(anyNumber.Draw(t, "rollbacks")), Epoch: numeral(t, "epoch"), Uncertain: int(anyNumber.Draw(t, "uncertain"))}
 		atts.Changes = rapid.SampledFrom([]string{"", "k=v", "a,i=9&b=x%2Cy"}).Draw(t, "changes")
-		v, err := b.conn.Redis().Eval(ctx, source, []string{b.conn.Keys().Prefix("q") + "meta"}, head.String(), dead.String(), ref.String(), lock.String(),
-			win.String(), token.String(), atts.String(), conv.String(), atts.Epoch).StringSlice()
+		v, err := b.conn.Redis().Eval(ctx, source, []string{b.conn.Keys().Prefix("q") + "meta"}, head.String(), dead.String(), ref.String(), formatLock(lock),
+			formatWindow(win), formatToken(token), formatAttempts(atts), formatConversation(conv), atts.Epoch).StringSlice()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -186,7 +186,7 @@ func scriptsAgree(tb testing.TB, url string) func(*rapid.T) {
 		gotToken := record.ParseToken(v[5])
 		gotToken.Client = token.Client // the scripts keep it for people
 		want := []any{head, dead, ref, lock, win, token, atts, conv, record.SeqOf(ref.ID)}
-		got := []any{gotHead, gotDead, record.ParseRef(v[2]), record.ParseLock(v[3]), record.ParseWindow(v[4]), gotToken, gotAtts, gotConv, record.Int(v[8])}
+		got := []any{gotHead, gotDead, parseRef(v[2]), record.ParseLock(v[3]), record.ParseWindow(v[4]), gotToken, gotAtts, gotConv, record.Int(v[8])}
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("the scripts read or write it otherwise (-want +got):\n%s", d)
 		}

@@ -22,14 +22,11 @@ var markOfZeros = []string{"", "parley.bystander,-=", "parley.suspect=waiting", 
 
 // ParseAttempts parses "deliveries,rollbacks,epoch,uncertain[,changes]"; ok is false if v is malformed.
 func ParseAttempts(v string) (a Attempts, ok bool) {
-	f := strings.SplitN(v, ",", 5)
-	if len(f) < 4 {
+	var f [5]string
+	if copy(f[:], strings.SplitN(v, ",", len(f))) < 4 {
 		return a, false
 	}
-	if len(f) == 5 {
-		a.Changes = f[4]
-	}
-	a.Epoch = f[2]
+	a.Epoch, a.Changes = f[2], f[4]
 	a.Deliveries, _ = strconv.Atoi(f[0])
 	a.Rollbacks, _ = strconv.Atoi(f[1])
 	a.Uncertain, _ = strconv.Atoi(f[3])
@@ -37,15 +34,6 @@ func ParseAttempts(v string) (a Attempts, ok bool) {
 		a.Changes = markOfZeros[zeros]
 	}
 	return a, true
-}
-
-// String writes the counts.
-func (a Attempts) String() string {
-	f := []string{strconv.Itoa(a.Deliveries), strconv.Itoa(a.Rollbacks), a.Epoch, strconv.Itoa(a.Uncertain)}
-	if a.Changes != "" {
-		f = append(f, a.Changes)
-	}
-	return strings.Join(f, ",")
 }
 
 // maxHostChars is how much of a host's name the history of a message keeps.

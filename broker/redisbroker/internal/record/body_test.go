@@ -27,7 +27,7 @@ func TestOnlyWorthwhileBodiesAreCompressed(t *testing.T) {
 		"smallest": {make([]byte, MinCompressed), true}, "beyond the window": {bytes.Repeat(random, 500), true},
 	} {
 		b := Compress(c.body)
-		m, ok := Decode("1-0", entryOf(b), b.Bytes)
+		m, ok := decode("1-0", entryOf(b), b.Bytes)
 		if b.IsCompressed() != c.want || !ok || !bytes.Equal(m.Body, c.body) || m.Properties != nil {
 			t.Errorf("%s: compressed %t, decoded %t to %d bytes with %v", name, b.IsCompressed(), ok, len(m.Body), m.Properties)
 		}
@@ -41,7 +41,7 @@ func TestOnlyWorthwhileBodiesAreCompressed(t *testing.T) {
 func TestPropertiesCannotForgeTheMark(t *testing.T) {
 	frame := Compress(make([]byte, 1000)).Bytes
 	out := broker.Outgoing{Properties: map[string]string{compressedMark: "1000", "a": "&" + compressedMark + "=1000"}}
-	m, ok := Decode("1-0", "|"+strconv.Itoa(len(frame))+"|||1000|S|"+RestOf(&out, "id"), frame)
+	m, ok := decode("1-0", "|"+strconv.Itoa(len(frame))+"|||1000|S|"+RestOf(&out, "id"), frame)
 	if !ok || !bytes.Equal(m.Body, frame) || len(m.Properties) != 2 {
 		t.Errorf("decoded %t to %d bytes with %v", ok, len(m.Body), m.Properties)
 	}
@@ -49,7 +49,7 @@ func TestPropertiesCannotForgeTheMark(t *testing.T) {
 
 func TestDecompressionIsBounded(t *testing.T) {
 	small, large := Compress(make([]byte, 1000)), Compress(make([]byte, 32<<20))
-	Decode("1-0", entryOf(small), small.Bytes) // starts the decoder
+	decode("1-0", entryOf(small), small.Bytes) // starts the decoder
 	for name, b := range map[string]Body{
 		"a frame larger than its mark":  {large.Bytes, "1000"},
 		"a mark larger than its frame":  {small.Bytes, "400000000"},
@@ -60,7 +60,7 @@ func TestDecompressionIsBounded(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		m, ok := Decode("1-0", entryOf(b), b.Bytes)
+		m, ok := decode("1-0", entryOf(b), b.Bytes)
 		runtime.ReadMemStats(&after)
 		if ok || !bytes.Equal(m.Body, b.Bytes) || !strings.Contains(m.Properties[model.PropertyCorruptBody], "cannot be decompressed") {
 			t.Errorf("%s: decoded %t to %d bytes with %v", name, ok, len(m.Body), m.Properties)
@@ -91,7 +91,7 @@ func FuzzCompressedBody(f *testing.F) {
 	f.Add(Compress(bytes.Repeat([]byte("parley "), 100)).Bytes, uint16(700))
 	f.Fuzz(func(t *testing.T, frame []byte, size uint16) {
 		b := Body{frame, strconv.Itoa(int(size))}
-		m, ok := Decode("1-0", entryOf(b), frame)
+		m, ok := decode("1-0", entryOf(b), frame)
 		if m.Size() != b.Size() || ok && m.Omitted != 0 || !ok && !bytes.Equal(m.Body, frame) {
 			t.Fatalf("decoded %t to %d bytes and the size %d, want the size %d", ok, len(m.Body), m.Size(), b.Size())
 		}

@@ -58,33 +58,6 @@ func ParseConversation(v string) (c Conversation, ok bool) {
 	return c, true
 }
 
-// String writes a conversation.
-func (c Conversation) String() string {
-	f := []string{c.Lock, c.Lane, string(c.State)}
-	for _, n := range []int64{c.NextSend, c.NextReceive, c.InTransmission, c.Unsequenced, c.Timers} {
-		f = append(f, strconv.FormatInt(n, 10))
-	}
-	hasCounts := c.Handled != "" || c.Flush != ""
-	hasRequest := c.UnansweredSince != "" || c.TraceID != "" || hasCounts
-	if len(c.Lost) > 0 || hasRequest {
-		lost := ""
-		for _, g := range c.Lost {
-			lost += strconv.FormatInt(g.From, 10) + "-" + strconv.FormatInt(g.To, 10) + " "
-		}
-		f = append(f, lost)
-	}
-	if hasRequest {
-		f = append(f, c.UnansweredSince, c.TraceID)
-	}
-	if c.UnansweredTypes != "" || hasCounts {
-		f = append(f, c.UnansweredTypes)
-	}
-	if hasCounts {
-		f = append(f, c.Handled, c.Flush)
-	}
-	return strings.Join(f, "|")
-}
-
 // Waiting returns how many of the conversation's messages are waiting or locked here, given that done sequenced ones are resolved.
 func (c *Conversation) Waiting(done int64) int64 {
 	n := c.NextReceive - done + c.Unsequenced
@@ -124,24 +97,11 @@ type Endpoint struct {
 
 // ParseEndpoint parses a value of the hash ep, or returns nil if it is malformed.
 func ParseEndpoint(v string) *Endpoint {
-	f := strings.Split(v, "|")
-	if len(f) < 8 {
+	var f [9]string
+	if copy(f[:], strings.Split(v, "|")) < 8 {
 		return nil
 	}
-	e := &Endpoint{f[0], Unescape(f[1]), Unescape(f[2]), f[3], Unescape(f[4]), f[5], f[6], f[7], 0}
-	if len(f) > 8 {
-		e.Skipped = Int(f[8])
-	}
-	return e
-}
-
-// String writes an endpoint.
-func (e *Endpoint) String() string {
-	text := strings.Join([]string{e.Role, Escape(e.Service), Escape(e.FarService), e.FarHandle, Escape(e.Contract), e.Created, e.Expires, e.Lane}, "|")
-	if e.Skipped > 0 {
-		text += "|" + strconv.FormatInt(e.Skipped, 10)
-	}
-	return text
+	return &Endpoint{f[0], Unescape(f[1]), Unescape(f[2]), f[3], Unescape(f[4]), f[5], f[6], f[7], Int(f[8])}
 }
 
 // Priority returns the priority of the endpoint's messages.

@@ -59,6 +59,14 @@ func RestOf(m *broker.Outgoing, id string) string {
 	return Escape(id) + "|" + Escape(typ) + "|" + Properties(m)
 }
 
+// withProperty appends a property, which must be escaped, to the rest of a header.
+func withProperty(rest, name, value string) string {
+	if strings.HasSuffix(rest, "|") {
+		return rest + name + "=" + value
+	}
+	return rest + "&" + name + "=" + value
+}
+
 // Unnamed marks in the rest of a header that its sender gave the message no id, for a queue that detects duplicates: an id followed by a comma is
 // neither checked nor remembered (scripts/lazy/gate.lua).
 func Unnamed(rest string) string { return strings.Replace(rest, "|", ","+unnamed+"|", 1) }
@@ -152,15 +160,11 @@ func escapeFullQueue(dead string) string {
 }
 
 func parseDead(s string) *Dead {
-	f := strings.Split(escapeFullQueue(s), "|")
-	if len(f) < 11 {
+	var f [12]string
+	if copy(f[:], strings.Split(escapeFullQueue(s), "|")) < 11 {
 		return nil
 	}
-	history := ""
-	if len(f) > 11 {
-		history = f[11]
-	}
-	return &Dead{f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7], f[8], f[9], f[10], history}
+	return &Dead{f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7], f[8], f[9], f[10], f[11]}
 }
 
 // sound reports whether every field of a live message's header is well-formed.

@@ -12,21 +12,15 @@ import (
 
 // WithJobOptions appends the sender's options, most of which are for start_job of job/jobstart.lua, to the rest of a header. The caller must append the uid next.
 func WithJobOptions(rest string, m *broker.Outgoing, owner string) string {
-	add := func(name, value string) {
-		if rest[len(rest)-1] != '|' {
-			rest += "&"
-		}
-		rest += name + "=" + value
-	}
 	if m.IsCall {
-		add(model.PropertyCall, "1")
+		rest = withProperty(rest, model.PropertyCall, "1")
 	}
 	if m.Priority != 0 {
-		add(layout.PropertyPriority, strconv.Itoa(m.Priority))
+		rest = withProperty(rest, layout.PropertyPriority, strconv.Itoa(m.Priority))
 	}
 	if m.Debounce != 0 || owner != "" {
 		ms := (m.Debounce + time.Millisecond - 1).Milliseconds()
-		add(layout.PropertyStart, strconv.FormatInt(ms, 10)+":"+Escape(owner))
+		rest = withProperty(rest, layout.PropertyStart, strconv.FormatInt(ms, 10)+":"+Escape(owner))
 	}
 	return rest
 }

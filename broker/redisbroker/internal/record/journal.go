@@ -53,8 +53,5 @@ func DecodeJournalHead(text string) *broker.JournalHead {
 
 // WithFamily appends a request to a child to the rest of its header; see job/jobfamily.lua. The uid must follow.
 func WithFamily(rest, request, parentQueue, parentID string) string {
-	if rest[len(rest)-1] != '|' {
-		rest += "&"
-	}
-	return rest + layout.PropertyFamily + "=" + request + "," + Escape(parentQueue) + "," + Escape(parentID)
+	return withProperty(rest, layout.PropertyFamily, request+","+Escape(parentQueue)+","+Escape(parentID))
 }

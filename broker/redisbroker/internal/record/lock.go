@@ -2,7 +2,6 @@ package record
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -36,18 +35,6 @@ func ParseLock(v string) Lock {
 	return Lock{Holder: name, Waiting: Int(n)}
 }
 
-// String writes a lock.
-func (l Lock) String() string {
-	n := strconv.FormatInt(l.Waiting, 10)
-	switch {
-	case l.State != LockHeld:
-		return string(rune(l.State)) + n
-	case l.Waiting > 0:
-		return l.Holder + "+" + n
-	}
-	return l.Holder
-}
-
 // Parking is a dead letter that blocks its group.
 type Parking struct {
 	Number int64  // its sequence number
@@ -64,11 +51,6 @@ func ParseParkings(v string) []Parking {
 		out = append(out, Parking{Int(n), Int(place), owner})
 	}
 	return out
-}
-
-// String writes a parking.
-func (p Parking) String() string {
-	return strconv.FormatInt(p.Number, 10) + ":" + strconv.FormatInt(p.Place, 10) + ":" + p.Owner
 }
 
 // ParkedBy returns the numbers of the dead letters that a value of pk names, sorted.

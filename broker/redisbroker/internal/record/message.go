@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -9,15 +10,9 @@ import (
 	"parley/internal/model"
 )
 
-// Decode decodes an entry's header and body into a message, except for the validation letter, which only the directory knows. ref is where it is
-// stored. For a malformed entry ok is false, and m has only its reference, number and body.
-func Decode(ref, head string, body []byte) (m broker.Message, ok bool) {
-	ok = DecodeInto(&m, ref, head, body)
-	return m, ok
-}
-
-// DecodeInto is like Decode, but fills m, which must be zero. Messages are large, so a turn decodes them in place. It
-// rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
+// DecodeInto fills m, which must be zero, from the header and body of the entry at ref, except for the validation letter, which only the
+// directory knows. Messages are large, so a turn decodes them in place. For a malformed entry it returns false, and m has only its reference,
+// number and body. It also rejects a body that cannot be decompressed, except that of a dead letter, which has nowhere else to go.
 func DecodeInto(m *broker.Message, ref, head string, body []byte) bool {
 	stored, ok := DecodeStored(m, ref, head, body)
 	return ok && (stored.Restore(m) || m.Dead != nil)
@@ -37,12 +32,9 @@ func decodeHeader(m *broker.Message, ref, head string, size int) (mark string, o
 	if n, err := strconv.Atoi(h.Size); !ok || err != nil || n != size {
 		return "", false
 	}
-	m.MessageID, m.Kind, m.Type = Unescape(h.ID), broker.Kind(h.Kind[0]), Unescape(h.Type)
+	m.MessageID, m.Kind, m.Type = Unescape(h.ID), broker.Kind(h.Kind[0]), cmp.Or(Unescape(h.Type), broker.TypeDefault)
 	m.MessageSeq, m.Priority, m.EnqueuedAt, m.ExpiresAt = -1, 5, Time(h.Enqueued), Time(h.Expires)
 	mark = decodeProperties(m, h.Properties)
-	if m.Type == "" {
-		m.Type = broker.TypeDefault
-	}
 	if h.Again != "" && h.Again != unnamed {
 		resubmitted(m, h.Again)
 	}
@@ -99,16 +91,12 @@ func (h *Header) decodeDead(m *broker.Message) {
 	m.DeliveryCount, _ = strconv.Atoi(d.Deliveries)
 	m.PoisonCount, _ = strconv.Atoi(d.Rollbacks)
 	m.Group = strings.TrimPrefix(Unescape(d.Group), dialogGroup)
-	target, undelivered := strings.CutPrefix(d.Group, undeliveredTo)
-	if undelivered {
-		m.Group = ""
-	}
 	m.Dead = &broker.DeadLetter{
 		Reason: Unescape(d.Reason), Description: Unescape(d.Description), At: Time(d.At), LastError: Unescape(d.LastError), Source: Unescape(d.Source),
 		Attempts: ParseHistory(d.History), TTL: time.Duration(Int(strings.TrimPrefix(h.Expires, "+"))) * time.Millisecond,
 	}
-	if undelivered {
-		m.Dead.Target = Unescape(target)
+	if target, undelivered := strings.CutPrefix(d.Group, undeliveredTo); undelivered {
+		m.Group, m.Dead.Target = "", Unescape(target)
 	}
 	if h.Broken() {
 		m.Kind = broker.KindApp

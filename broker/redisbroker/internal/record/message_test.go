@@ -63,7 +63,7 @@ func TestDecode(t *testing.T) {
 			},
 		},
 	} {
-		got, ok := Decode(c.ref, c.head, []byte(c.body))
+		got, ok := decode(c.ref, c.head, []byte(c.body))
 		if d := cmp.Diff(c.want, got); !ok || d != "" {
 			t.Errorf("%s: taken for one of ours: %v (-want +got):\n%s", c.what, ok, d)
 		}
@@ -84,7 +84,7 @@ func TestDecodeRefusesWhatIsNotOurs(t *testing.T) {
 		"some, not all, fields of the dead":  {"|1||||S|a|||o||7|R|D|1|2", "x"},
 		"a length below 0 and an empty body": {"|-1||||S|a||", ""},
 	} {
-		m, ok := Decode("5-0", c[0], []byte(c[1]))
+		m, ok := decode("5-0", c[0], []byte(c[1]))
 		if ok || m.SequenceNumber != 5 || string(m.Body) != c[1] {
 			t.Errorf("%s: got %+v, %v; want it refused, its number and body kept", what, m, ok)
 		}
@@ -99,7 +99,7 @@ func TestEncodedRestDecodesToTheSame(t *testing.T) {
 		{MessageID: "|&=%,\n{}", Type: "a|b", Properties: map[string]string{"k|\n%": "v\xff|\n", "z": "å"}},
 	} {
 		head := "|0|||1000|S|" + RestOf(&m, m.MessageID)
-		got, ok := Decode("1-0", head, nil)
+		got, ok := decode("1-0", head, nil)
 		want := m.Type
 		if want == "" {
 			want = broker.TypeDefault
@@ -156,7 +156,7 @@ func FuzzHeader(f *testing.F) {
 	f.Add("|4|||1|S|m||k=v|o", []byte("body"), "")
 	f.Add("|4||||M||||||||||||||", []byte("0000"), "0")
 	f.Fuzz(func(t *testing.T, head string, body []byte, ref string) {
-		m, ok := Decode(ref, head, body)
+		m, ok := decode(ref, head, body)
 		if !bytes.Equal(m.Body, body) || m.Ref != ref {
 			t.Error("body or reference altered")
 		}
@@ -179,4 +179,9 @@ func shownKind(h *Header) broker.Kind {
 		return broker.KindApp
 	}
 	return broker.Kind(h.Kind[0])
+}
+
+func decode(ref, head string, body []byte) (m broker.Message, ok bool) {
+	ok = DecodeInto(&m, ref, head, body)
+	return m, ok
 }

@@ -71,6 +71,14 @@ const (
 // SessionGroup is the name of the lock of a session.
 func SessionGroup(id string) string { return sessionGroup + Escape(id) }
 
+// OwnerOf is the owner in the header of a message outside a conversation: the name of its session's lock, or "" without a session.
+func OwnerOf(sessionID string) string {
+	if sessionID == "" {
+		return ""
+	}
+	return SessionGroup(sessionID)
+}
+
 // DialogGroup is the name of the lock of a conversation group.
 func DialogGroup(id string) string { return dialogGroup + Escape(model.GroupID(id)) }
 

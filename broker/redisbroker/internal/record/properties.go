@@ -104,81 +104,63 @@ func decodeProperties(m *broker.Message, list string) (originalSize string) {
 		return ""
 	}
 	for part := range strings.SplitSeq(list, "&") {
-		k, v, _ := strings.Cut(part, "=")
-		if k == uidProperty {
+		switch k, v, _ := strings.Cut(part, "="); {
+		case k == uidProperty:
 			m.StoredUID = v
-			continue
-		}
-		if k == layout.PropertyJob {
+		case k == layout.PropertyJob:
 			m.JobUID = v
-			continue
-		}
-		if k == layout.PropertyPriority {
+		case k == layout.PropertyPriority:
 			m.Priority = int(Int(v))
-			continue
-		}
-		if k == layout.PropertyJournal {
+		case k == layout.PropertyJournal:
 			m.Journal = DecodeJournalHead(v)
-			continue
-		}
-		if k == layout.PropertyStep && m.Journal != nil {
+		case k == layout.PropertyStep && m.Journal != nil:
 			m.Journal.Step = decodeStep(v)
-			continue
-		}
-		if k == layout.PropertyWaits && m.Journal != nil {
+		case k == layout.PropertyWaits && m.Journal != nil:
 			m.Journal.Step = stepInWords(Unescape(v))
-			continue
-		}
-		if k == layout.PropertyParent {
+		case k == layout.PropertyParent:
 			m.ParentVersion = v
-			continue
-		}
-		if k == layout.PropertyOrigin {
+		case k == layout.PropertyOrigin:
 			m.JobOrigin = v
-			continue
-		}
-		if k == layout.PropertyUnjournaled {
+		case k == layout.PropertyUnjournaled:
 			m.Unjournaled = true
-			continue
-		}
-		if k == senderProperty || k == deliveryProperty {
-			continue
-		}
-		if k == compressedMark {
+		case k == senderProperty, k == deliveryProperty: // only scripts read them
+		case k == compressedMark:
 			originalSize = v
-			continue
-		}
-		v = Unescape(v)
-		mark := strings.IndexByte(k, ',')
-		if mark == 0 {
-			if standard := m.Standard(k[1:]); standard != nil {
-				*standard = v
-				continue
-			}
-		}
-		name, t := Unescape(k), broker.PropertyText
-		if mark > 0 && k[mark+1:] == removedMark {
-			delete(m.Properties, Unescape(k[:mark]))
-			delete(m.PropertyTypes, Unescape(k[:mark]))
-			continue
-		}
-		if mark > 0 {
-			name, t = typed(k[:mark], k[mark+1:], v)
-		}
-		if m.Properties == nil {
-			m.Properties = map[string]string{}
-		}
-		m.Properties[name] = v
-		switch {
-		case t == broker.PropertyText:
-			delete(m.PropertyTypes, name)
-		case m.PropertyTypes == nil:
-			m.PropertyTypes = map[string]broker.PropertyType{name: t}
 		default:
-			m.PropertyTypes[name] = t
+			setProperty(m, k, Unescape(v))
 		}
 	}
 	return originalSize
+}
+
+// setProperty sets or removes one property of the sender or a receiver. k is its escaped name, with its mark.
+func setProperty(m *broker.Message, k, v string) {
+	mark := strings.IndexByte(k, ',')
+	name, t := Unescape(k), broker.PropertyText
+	switch {
+	case mark == 0 && m.Standard(k[1:]) != nil:
+		*m.Standard(k[1:]) = v
+		return
+	case mark > 0 && k[mark+1:] == removedMark:
+		delete(m.Properties, Unescape(k[:mark]))
+		delete(m.PropertyTypes, Unescape(k[:mark]))
+		return
+	case mark > 0:
+		name, t = typed(k[:mark], k[mark+1:], v)
+	}
+
+	if m.Properties == nil {
+		m.Properties = map[string]string{}
+	}
+	m.Properties[name] = v
+	switch {
+	case t == broker.PropertyText:
+		delete(m.PropertyTypes, name)
+	case m.PropertyTypes == nil:
+		m.PropertyTypes = map[string]broker.PropertyType{name: t}
+	default:
+		m.PropertyTypes[name] = t
+	}
 }
 
 // typed returns name and type of a property with that mark and value.

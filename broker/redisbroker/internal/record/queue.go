@@ -9,11 +9,8 @@ import (
 
 // ParseTransmission reads a transmission target's value in the hash txs: next try|refusals|status.
 func ParseTransmission(v string) (next time.Time, status string) {
-	f := strings.Split(v, "|")
-	if len(f) >= 3 {
-		status = Unescape(f[2])
-	}
-	return Time(f[0]), status
+	f := append(strings.Split(v, "|"), "", "")
+	return Time(f[0]), Unescape(f[2])
 }
 
 // ParseDisabled reads the field off of meta: since|operator|client, or since|poison||failures|scope|number|message id|last error. It is nil for an
@@ -22,10 +19,8 @@ func ParseDisabled(s broker.QueueStatus, v string) *broker.Disabled {
 	if s == broker.QueueActive {
 		return nil
 	}
-	f := strings.SplitN(v, "|", 8)
-	for len(f) < 8 {
-		f = append(f, "")
-	}
+	var f [8]string
+	copy(f[:], strings.SplitN(v, "|", len(f)))
 	return &broker.Disabled{
 		Since: Time(f[0]), Reason: f[1], Client: Unescape(f[2]), Failures: int(Int(f[3])), Together: f[4] == "q", SequenceNumber: Int(f[5]),
 		MessageID: Unescape(f[6]), LastError: Unescape(f[7]),

@@ -27,22 +27,6 @@ func RefIn(lane, id string, kind broker.Kind) Ref {
 	return Ref{ID: id, Lane: lane, Timer: lane == SystemLane && kind == broker.KindDialogTimer}
 }
 
-// ParseRef reads a reference.
-func ParseRef(s string) Ref {
-	id, lane, named := strings.Cut(s, "/")
-	switch {
-	case !named:
-		lane = UsualLane
-	case lane == "t":
-		return Ref{id, SystemLane, true}
-	case lane == "e":
-		lane = SystemLane
-	case lane == "b":
-		lane = BackLane
-	}
-	return Ref{ID: id, Lane: lane}
-}
-
 // String writes a reference.
 func (r Ref) String() string {
 	switch {

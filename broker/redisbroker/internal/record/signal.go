@@ -15,13 +15,10 @@ import (
 // WithSignal marks the rest of a header as that of a signal, or of a cancel if name is empty. The uid must follow.
 // The property parley.awaited has the words with which JournalCommit.WaitsFor would name the signal, for jobs that an earlier release last committed.
 func WithSignal(rest, name string) string {
-	if rest[len(rest)-1] != '|' {
-		rest += "&"
-	}
 	if name == "" {
-		return rest + layout.PropertyCancel + "=true"
+		return withProperty(rest, layout.PropertyCancel, "true")
 	}
-	return rest + layout.PropertySignal + "=" + Escape(name) + "&" + layout.PropertyAwaited + "=" + Escape(fmt.Sprintf("signal %q", name))
+	return withProperty(rest, layout.PropertySignal, Escape(name)) + "&" + layout.PropertyAwaited + "=" + Escape(fmt.Sprintf("signal %q", name))
 }
 
 // WithCaller adds to the rest of a cancel's header the message whose handler made it.

@@ -36,6 +36,15 @@ func Escape(s string) string {
 	return string(out)
 }
 
+// EscapeAll returns a new list of the names, each escaped.
+func EscapeAll(names []string) []string {
+	escaped := make([]string, len(names))
+	for i, name := range names {
+		escaped[i] = Escape(name)
+	}
+	return escaped
+}
+
 func unhex(c byte) int { return strings.IndexByte(hexDigits, c) }
 
 // Unescape undoes Escape. A broken sequence is kept as it is.

@@ -19,12 +19,7 @@ func NewUID() string {
 }
 
 // WithUID appends a uid to the rest of a header.
-func WithUID(rest, uid string) string {
-	if strings.HasSuffix(rest, "|") {
-		return rest + uidProperty + "=" + uid
-	}
-	return rest + "&" + uidProperty + "=" + uid
-}
+func WithUID(rest, uid string) string { return withProperty(rest, uidProperty, uid) }
 
 // deliveryProperty has the digest of an idempotency key, for scripts/lazy/delivery.lua.
 const deliveryProperty = "parley.delivery"
@@ -34,10 +29,7 @@ func WithDelivery(rest, delivery string) string {
 	if delivery == "" {
 		return rest
 	}
-	if !strings.HasSuffix(rest, "|") {
-		rest += "&"
-	}
-	return rest + deliveryProperty + "=" + delivery
+	return withProperty(rest, deliveryProperty, delivery)
 }
 
 // DeliveryIn returns what WithDelivery has added to a list of properties, or "".
@@ -51,9 +43,4 @@ func DeliveryIn(properties string) string {
 const senderProperty = "parley.sender"
 
 // WithSender appends the owner of a scheduled message to the rest of a header. The caller must append the uid next.
-func WithSender(rest, owner string) string {
-	if !strings.HasSuffix(rest, "|") {
-		rest += "&"
-	}
-	return rest + senderProperty + "=" + Escape(owner)
-}
+func WithSender(rest, owner string) string { return withProperty(rest, senderProperty, Escape(owner)) }

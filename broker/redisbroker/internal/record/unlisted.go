@@ -14,10 +14,8 @@ type Range struct {
 func (r Range) has(id string) bool { return r.Last != "" && Later(id, r.After) && !Later(id, r.Last) }
 
 // AppendEarlier adds the line of an earlier range to a reader's record.
-func AppendEarlier(line []byte, r Range) []byte { return appendRange(line, '=', r) }
-
-func appendRange(line []byte, mark byte, r Range) []byte {
-	return fmt.Appendf(line, "%c%s %s %d\n", mark, r.After, r.Last, r.Since.UnixMilli())
+func AppendEarlier(line []byte, r Range) []byte {
+	return fmt.Appendf(line, "=%s %s %d\n", r.After, r.Last, r.Since.UnixMilli())
 }
 
 func parseRange(text string) Range {

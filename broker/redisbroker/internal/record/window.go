@@ -1,8 +1,6 @@
 package record
 
 import (
-	"iter"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -28,7 +26,7 @@ type Unit struct {
 // BatchesLine is in the record of a reader that makes batches. Its slots then do not tell which first deliveries of plain messages have started.
 const BatchesLine = "batches\n"
 
-// AppendUnit adds the line of a unit to a reader's record.
+// AppendUnit adds the line of a unit to a reader's record: slot refs group.
 //
 // A batch gets a line for each message, because lazy/unlisted.lua finds a plain message only in a line of its own.
 func AppendUnit(line []byte, u *model.Unit) []byte {
@@ -38,24 +36,13 @@ func AppendUnit(line []byte, u *model.Unit) []byte {
 		}
 		return line
 	}
-	return appendLine(line, u.Slot, u.Group, func(yield func(string) bool) {
-		for i := range u.Messages {
-			if !yield(u.Messages[i].Ref) {
-				return
-			}
-		}
-	})
-}
-
-// appendLine writes slot refs group.
-func appendLine(line []byte, slot int, group string, refs iter.Seq[string]) []byte {
-	line = strconv.AppendInt(line, int64(slot), 10)
+	line = strconv.AppendInt(line, int64(u.Slot), 10)
 	before := byte(' ')
-	for ref := range refs {
-		line = append(append(line, before), ref...)
+	for i := range u.Messages {
+		line = append(append(line, before), u.Messages[i].Ref...)
 		before = ','
 	}
-	line = append(append(line, ' '), group...)
+	line = append(append(line, ' '), u.Group...)
 	return append(line, '\n')
 }
 
@@ -64,33 +51,6 @@ func SplitUnit(line string) (slot, refs, group string, ok bool) {
 	slot, line, _ = strings.Cut(line, " ")
 	refs, group, ok = strings.Cut(line, " ")
 	return slot, refs, group, ok
-}
-
-// String writes the record of a host's reader.
-func (w Window) String() string {
-	var line []byte
-	if w.Call != "" {
-		line = append(append(append(line, '#'), w.Call...), '\n')
-	}
-	for _, u := range w.Units {
-		line = appendLine(line, u.Slot, u.Group, slices.Values(u.Refs))
-	}
-	for _, r := range w.Earlier {
-		line = AppendEarlier(line, r)
-	}
-	if w.Range.Last != "" {
-		line = appendRange(line, '>', w.Range)
-	}
-	for i, slot := range w.Plain {
-		if i == 0 {
-			line = append(line, '*')
-		}
-		line = strconv.AppendInt(append(line, ' '), int64(slot), 10)
-	}
-	if len(w.Plain) > 0 {
-		line = append(line, '\n')
-	}
-	return string(line)
 }
 
 // ParseWindow parses a reader's record. For a lock token it returns the message as a unit.
@@ -139,9 +99,4 @@ func ParseToken(v string) Token {
 	f := append(strings.SplitN(head, " ", 3), "", "", "")
 	client, _, _ := strings.Cut(by, "\n")
 	return Token{int(Int(f[0])), f[1], f[2], Unescape(client)}
-}
-
-// String writes the record of a lock token.
-func (t Token) String() string {
-	return strconv.Itoa(t.Size) + " " + t.Ref + " " + t.Group + "\n@" + Escape(t.Client) + "\n"
 }

@@ -106,9 +106,13 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 	tier.NoRace(t)
 	t.Parallel() // with the conformance suites
 	server := redistest.Start(t)
-	all, err := scripts.Joined()
-	if err != nil {
-		t.Fatal(err)
+	all := map[string]string{}
+	for _, name := range scripts.Names {
+		source, err := scripts.Source(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all[name] = source
 	}
 	seeds, _ := strconv.Atoi(os.Getenv("PARLEY_PLANTED_SEEDS"))
 	for name, f := range planted {

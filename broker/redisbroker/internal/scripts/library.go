@@ -1,6 +1,7 @@
 package scripts
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -73,12 +74,9 @@ var variable = regexp.MustCompile(`(?m)^local ([a-z]\w*)((?:, \w+)*)(?: = (\{\n(
 func resetOnEachCall(parts string) string {
 	return variable.ReplaceAllStringFunc(parts, func(declaration string) string {
 		found := variable.FindStringSubmatch(declaration)
-		first, names, values := found[1], found[1]+found[2], found[3]
+		first, names, values := found[1], found[1]+found[2], cmp.Or(found[3], "nil")
 		if slices.Contains(madeOnce, first) {
 			return declaration
-		}
-		if values == "" {
-			values = "nil"
 		}
 		return fmt.Sprintf("local %[1]s each_call(function() %[1]s = %[2]s end)", names, values)
 	})

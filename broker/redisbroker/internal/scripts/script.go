@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 //go:embed *.lua */*.lua
@@ -126,16 +125,3 @@ func inLazy(text string, names []string) string {
 	out.WriteString(text[copied:])
 	return out.String()
 }
-
-// Joined are all scripts as they are loaded, joined once.
-var Joined = sync.OnceValues(func() (map[string]string, error) {
-	all := map[string]string{}
-	for _, name := range Names {
-		src, err := Source(name)
-		if err != nil {
-			return nil, err
-		}
-		all[name] = src
-	}
-	return all, nil
-})

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -78,11 +79,7 @@ func (d *Known) Arrival(ctx context.Context, ep *record.Endpoint, m *broker.Outg
 	if ep == nil {
 		return "", "", nil
 	}
-	typ := m.Type
-	if typ == "" {
-		typ = broker.TypeDefault
-	}
-	return d.invalid(ctx, typ, m.Body, ep.Role == "T")
+	return d.invalid(ctx, cmp.Or(m.Type, broker.TypeDefault), m.Body, ep.Role == "T")
 }
 
 // invalid returns the negative code and the text of the Error that bounces, or "" when body is valid for its type. initiator

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -11,23 +12,19 @@ import (
 
 // Contract returns a contract. On a cache miss it asks the server.
 func (d *Directory) Contract(ctx context.Context, name string) (broker.Contract, bool, error) {
-	return seek(ctx, d, func(k *Known) (broker.Contract, bool) {
-		c, ok := k.contract[name]
-		return c, ok
-	})
+	return seekIn(ctx, d, name, func(k *Known) map[string]broker.Contract { return k.contract })
 }
 
 // CheckContract is the sender's side check (CT-7, CT-9). If the directory has lost a dialog's contract, the dialog continues and
 // allows all but system types.
 func (d *Directory) CheckContract(ctx context.Context, contract string, initiator bool, typ string) error {
-	if typ == "" {
-		typ = broker.TypeDefault
-	}
+	typ = cmp.Or(typ, broker.TypeDefault)
 	if contract == broker.ContractDefault {
 		return model.CheckDirection(broker.DefaultContract(), initiator, typ)
 	}
 	c, _, err := seek(ctx, d, func(k *Known) (broker.Contract, bool) { // the cached contract may have gained the type since
-		return k.contract[contract], has(k.contract[contract].Messages, typ)
+		_, hasType := k.contract[contract].Messages[typ]
+		return k.contract[contract], hasType
 	})
 	if err != nil {
 		return err

@@ -192,6 +192,14 @@ func seek[T any](ctx context.Context, d *Directory, find func(*Known) (T, bool))
 	}
 }
 
+// seekIn is seek for a name in one of the maps of Known.
+func seekIn[T any](ctx context.Context, d *Directory, name string, mapOf func(*Known) map[string]T) (T, bool, error) {
+	return seek(ctx, d, func(k *Known) (T, bool) {
+		x, ok := mapOf(k)[name]
+		return x, ok
+	})
+}
+
 // QueueEntry returns a queue's entry. Errors: broker.ErrUnknownEntity, and those of a Redis call.
 func (d *Directory) QueueEntry(ctx context.Context, name string) (QueueEntry, error) {
 	e, err := d.sharedEntry(ctx, name)
@@ -215,7 +223,7 @@ func (d *Directory) Service(ctx context.Context, name string) (broker.Service, b
 	if err := d.Fresh(ctx); err != nil {
 		return broker.Service{}, false, err
 	}
-	return seek(ctx, d, func(k *Known) (broker.Service, bool) { return k.service(name) })
+	return seekIn(ctx, d, name, func(k *Known) map[string]broker.Service { return k.services })
 }
 
 // QueueNames reads the names of all queues, sorted.
@@ -234,7 +242,7 @@ func (d *Directory) QueueOfHandle(ctx context.Context, handle string) (string, e
 	if !record.IsHandle(handle) {
 		return "", broker.ErrUnknownConversation.With("%q is no conversation handle, which is a UUID in lower case", handle).WithHint(": parley dialog list shows those there are")
 	}
-	q, ok, err := seek(ctx, d, func(k *Known) (string, bool) { return k.queueNumbered(handle[:8]) })
+	q, ok, err := seekIn(ctx, d, handle[:8], func(k *Known) map[string]string { return k.byNumber })
 	if err == nil && !ok {
 		err = broker.ErrUnknownConversation.With("%s is not known in namespace %q", handle, d.conn.Namespace()).WithHint(": parley dialog list shows those there are")
 	}

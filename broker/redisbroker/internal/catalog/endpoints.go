@@ -89,7 +89,7 @@ func (es *Endpoints) EndpointInfo(ctx context.Context, prefix string, handles []
 // FarHandle computes the target's handle from the initiator's, when the target's service exists.
 func (es *Endpoints) FarHandle(service, handle string) string {
 	known := es.dir.Now()
-	s, ok := known.service(service)
+	s, ok := known.services[service]
 	if !ok {
 		return ""
 	}

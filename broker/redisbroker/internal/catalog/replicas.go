@@ -58,15 +58,14 @@ type doubts struct {
 func (d *doubts) due(queue string, met bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if met {
-		if t, ok := d.told[queue]; ok && now.Sub(t) >= notDurableEvery {
-			delete(d.told, queue)
-		}
-		return false
-	}
 	if t, ok := d.told[queue]; ok && now.Sub(t) < notDurableEvery {
 		return false
 	}
+	if met {
+		delete(d.told, queue)
+		return false
+	}
+
 	if d.told == nil {
 		d.told = map[string]time.Time{}
 	}

@@ -66,20 +66,22 @@ func (h *Hub) Watch(prefix string) (<-chan struct{}, func()) {
 	}
 }
 
-// listen calls wake with the prefix of each woken queue, and "" when wake-ups may have been missed.
-func (h *Hub) listen(wake func(prefix string)) (stop func()) { return h.listenAmong(h.wakes, wake) }
-
 // listenAmong adds f to the listeners in all, and calls it with "" once the subscription is established.
 func (h *Hub) listenAmong(all map[int]func(string), f func(string)) (stop func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.ready { // a new listener cannot know what it missed
+		go f("")
+	}
+	return h.register(all, f)
+}
+
+// register adds f to the listeners in all, and opens the subscription. The caller holds h.mu.
+func (h *Hub) register[F any](all map[int]F, f F) (stop func()) {
 	h.nextID++
 	id := h.nextID
 	all[id] = f
 	h.start()
-	if h.ready { // a new listener cannot know what it missed
-		go f("")
-	}
 	return func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -240,15 +242,7 @@ func (h *Hub) HintDue(prefix string, ms int64) { h.on.Due(prefix, ms) }
 func (h *Hub) ListenNews(f func()) (stop func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.nextID++
-	id := h.nextID
-	h.news[id] = f
-	h.start()
-	return func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		delete(h.news, id)
-	}
+	return h.register(h.news, f)
 }
 
 // NewsSoFar returns how many event notifications, including possibly missed ones, this client has had.
@@ -279,14 +273,19 @@ func (h *Hub) tell(prefix string) {
 	defer h.mu.Unlock()
 	for ch, p := range h.chans {
 		if prefix == "" || p == prefix {
-			select {
-			case ch <- struct{}{}:
-			default:
-			}
+			Signal(ch)
 		}
 	}
 	for _, f := range h.wakes {
 		f(prefix)
+	}
+}
+
+// Signal wakes the receiver of a channel with capacity 1, unless a signal is pending already. It never blocks.
+func Signal(ch chan<- struct{}) {
+	select {
+	case ch <- struct{}{}:
+	default:
 	}
 }
 
@@ -307,12 +306,8 @@ func (h *Hub) Close() {
 
 // Serve calls wake with the path of each woken queue or sub-queue, and "" when wake-ups may have been missed, until ctx ends.
 func (h *Hub) Serve(ctx context.Context, wake func(queue string)) error {
-	stop := h.listen(func(prefix string) {
-		if prefix == "" {
-			wake("")
-			return
-		}
-		if path := h.conn.Keys().PathOf(prefix); path != "" {
+	stop := h.listenAmong(h.wakes, func(prefix string) {
+		if path := h.conn.Keys().PathOf(prefix); prefix == "" || path != "" {
 			wake(path)
 		}
 	})

@@ -44,9 +44,6 @@ func (h *Hub) tellAllJobs() {
 
 func signalAll(waiters []chan struct{}) {
 	for _, ch := range waiters {
-		select {
-		case ch <- struct{}{}:
-		default:
-		}
+		Signal(ch)
 	}
 }

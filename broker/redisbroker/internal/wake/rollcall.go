@@ -30,10 +30,7 @@ func (h *Hub) RollCall(ctx context.Context, name string) (heard func() []string)
 			peers[peer] = true
 		}
 		if verb == "ask" {
-			select {
-			case mustAnswer <- struct{}{}:
-			default:
-			}
+			Signal(mustAnswer)
 		}
 	})
 	go func() {

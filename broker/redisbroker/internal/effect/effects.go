@@ -42,17 +42,17 @@ type List struct {
 	isReceipt bool // it leaves out the effects that settle a message, though the uids of sends depend on them
 }
 
-// OnTrial marks unit number u as run by a canary. It must precede the unit's effects.
-func (c *List) OnTrial(u int) {
-	c.Effects = append(c.Effects, u, "N")
+// add adds one effect of unit number u: its kind, and then its arguments.
+func (c *List) add(u int, effect ...any) {
+	c.Effects = append(append(c.Effects, u), effect...)
 	c.Neffects++
 }
 
+// OnTrial marks unit number u as run by a canary. It must precede the unit's effects.
+func (c *List) OnTrial(u int) { c.add(u, "N") }
+
 // JoinBatch makes one unit of the size plain commits from number u on, so that a rejected effect rolls back all of them.
-func (c *List) JoinBatch(u, size int) {
-	c.Effects = append(c.Effects, u, "U", size)
-	c.Neffects++
-}
+func (c *List) JoinBatch(u, size int) { c.add(u, "U", size) }
 
 // EncodeEffects adds the effects of unit number u to a call.
 func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue string, unit *model.Unit, effects []model.Effect) error {
@@ -105,9 +105,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 		if err != nil {
 			return err
 		}
-		c.Effects = append(c.Effects, u)
-		c.Effects = append(c.Effects, args...)
-		c.Neffects++
+		c.add(u, args...)
 		if effects[i].IsText {
 			c.markText(u, args)
 		}
@@ -122,8 +120,7 @@ func (en *Encoder) EncodeEffects(ctx context.Context, c *List, u int, queue stri
 // limitState has the scripts check the state that unit u leaves against the queue's max_state_size.
 func (en *Encoder) limitState(c *List, u int, queue string) {
 	if q, _ := en.dir.Now().Queue(queue); q.Settings.MaxStateSize > 0 {
-		c.Effects = append(c.Effects, u, "L", q.Settings.MaxStateSize)
-		c.Neffects++
+		c.add(u, "L", q.Settings.MaxStateSize)
 	}
 }
 
@@ -132,11 +129,7 @@ func withBegun(info map[string]*record.Endpoint, e *model.Effect) map[string]*re
 	if info == nil {
 		info = map[string]*record.Endpoint{}
 	}
-	contract := e.Contract
-	if contract == "" {
-		contract = broker.ContractDefault
-	}
-	info[e.Conversation] = &record.Endpoint{Role: "I", Service: e.From, FarService: e.To, Contract: contract}
+	info[e.Conversation] = &record.Endpoint{Role: "I", Service: e.From, FarService: e.To, Contract: cmp.Or(e.Contract, broker.ContractDefault)}
 	return info
 }
 
@@ -147,6 +140,9 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *model.Eff
 	}
 	if IsDialogCall(e) {
 		return en.encodeDialogCall(ctx, ids.queue, &unit.Messages[0], e)
+	}
+	if err := checkIndex(unit, e); err != nil {
+		return nil, err
 	}
 	switch e.Kind {
 	case model.EffectSend:
@@ -189,14 +185,8 @@ func (en *Encoder) encodeEffect(ctx context.Context, prefix string, e *model.Eff
 	case model.EffectCommandEnable:
 		return []any{"C", record.Escape(e.Queue), "enable", "", "", "", strconv.FormatInt(e.Epoch, 10)}, nil
 	case model.EffectDeadLetter:
-		if err := checkSingle(unit, e); err != nil {
-			return nil, err
-		}
 		return []any{"D", unit.Messages[e.Index].Ref, record.EscapeReason(e.Reason), record.EscapeReason(e.Text)}, nil
 	case model.EffectDefer:
-		if err := checkSingle(unit, e); err != nil {
-			return nil, err
-		}
 		return []any{"F", unit.Messages[e.Index].Ref}, nil
 	case model.EffectRetry:
 		return encodeRetry(unit, e)
@@ -223,12 +213,9 @@ func overruled(effects []model.Effect, i int) bool {
 	})
 }
 
-// checkDefer checks that an EffectDefer names a message of the unit that can be deferred.
-func checkDefer(unit *model.Unit, e *model.Effect) error {
-	if err := checkSingle(unit, e); err != nil {
-		return err
-	}
-	switch m := &unit.Messages[e.Index]; {
+// checkDefer checks that m can be deferred.
+func checkDefer(m *broker.Message) error {
+	switch {
 	case m.Dead != nil:
 		return broker.ErrDeferDead
 	case m.Conversation != "":
@@ -239,20 +226,9 @@ func checkDefer(unit *model.Unit, e *model.Effect) error {
 	return nil
 }
 
-// checkBurial checks that an EffectDeadLetter names a message of the unit that is not already a dead letter.
-func checkBurial(unit *model.Unit, e *model.Effect) error {
-	if err := checkSingle(unit, e); err != nil {
-		return err
-	}
-	if unit.Messages[e.Index].Dead != nil {
-		return broker.ErrDeadLetterAgain
-	}
-	return nil
-}
-
-// checkSingle checks that an effect is about a message of the unit.
-func checkSingle(unit *model.Unit, e *model.Effect) error {
-	if unit == nil || e.Index < 0 || e.Index >= len(unit.Messages) {
+// checkIndex checks that an effect that settles a message names one of the unit.
+func checkIndex(unit *model.Unit, e *model.Effect) error {
+	if e.SettlesMessage() && (unit == nil || e.Index < 0 || e.Index >= len(unit.Messages)) {
 		return broker.ErrUnknownMessage.With("message %d of the unit", e.Index)
 	}
 	return nil
@@ -265,10 +241,8 @@ func (en *Encoder) encodeSendTo(e *model.Effect, id identity, isSentBack bool) [
 	if isSentBack {
 		rest = record.Unnamed(rest)
 	}
-	owner := ""
-	if m.SessionID != "" {
-		owner = record.SessionGroup(m.SessionID)
-	}
+
+	owner := record.OwnerOf(m.SessionID)
 	if owner == "" && m.TTL == 0 && m.Delay == 0 {
 		return []any{"q", record.Escape(e.Queue), rest, body.Bytes}
 	}
@@ -291,14 +265,7 @@ func (en *Encoder) rest(m *broker.Outgoing, derivedID, queue string) string {
 }
 
 func encodeBegin(e *model.Effect) []any {
-	group := e.Group
-	if group == "" {
-		group = e.Conversation
-	}
-	contract := e.Contract
-	if contract == "" {
-		contract = broker.ContractDefault
-	}
+	group, contract := cmp.Or(e.Group, e.Conversation), cmp.Or(e.Contract, broker.ContractDefault)
 	return []any{"B", e.Conversation, record.Escape(e.From), record.Escape(e.To), record.Escape(contract), record.DialogGroup(group), lifetimeOf(e), ""}
 }
 
@@ -340,25 +307,21 @@ func EffectError(code string) error {
 			return e
 		}
 	}
+
+	for _, e := range []*broker.Error{
+		broker.ErrGroupLocked, broker.ErrParked, broker.ErrStateSize, broker.ErrNoState, broker.ErrDeferDialog, broker.ErrDeferDead,
+		broker.ErrDeadLetterAgain,
+	} {
+		if code == e.Reason {
+			return e
+		}
+	}
+
 	switch code {
-	case broker.ErrGroupLocked.Reason:
-		return broker.ErrGroupLocked
 	case broker.ErrUnknownEntity.Reason:
 		return broker.ErrUnknownEntity.With("a queue that a handler sends to")
-	case broker.ErrParked.Reason:
-		return broker.ErrParked
-	case broker.ErrStateSize.Reason:
-		return broker.ErrStateSize
-	case broker.ErrNoState.Reason:
-		return broker.ErrNoState
 	case broker.ErrHeaderSize.Reason:
 		return broker.ErrHeaderSize.With("the message would have more than %d bytes of them with those that are to be changed", model.MaxHeaderSize)
-	case broker.ErrDeferDialog.Reason:
-		return broker.ErrDeferDialog
-	case broker.ErrDeferDead.Reason:
-		return broker.ErrDeferDead
-	case broker.ErrDeadLetterAgain.Reason:
-		return broker.ErrDeadLetterAgain
 	case broker.ErrNotForJobs.Reason:
 		return errDeferJob
 	case "LOST":

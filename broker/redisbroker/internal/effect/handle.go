@@ -3,6 +3,7 @@ package effect
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"parley/broker"
@@ -15,6 +16,9 @@ import (
 func (en *Encoder) CheckEffect(ctx context.Context, unit *model.Unit, eff *model.Effect) error {
 	if IsDialogCall(eff) {
 		return en.checkDialogCall(ctx, eff)
+	}
+	if err := checkIndex(unit, eff); err != nil {
+		return err
 	}
 	switch eff.Kind {
 	case model.EffectSendTo:
@@ -43,11 +47,13 @@ func (en *Encoder) CheckEffect(ctx context.Context, unit *model.Unit, eff *model
 		_, err := en.dir.QueueEntry(ctx, eff.Queue)
 		return err
 	case model.EffectDeadLetter:
-		return checkBurial(unit, eff)
+		if unit.Messages[eff.Index].Dead != nil {
+			return broker.ErrDeadLetterAgain
+		}
 	case model.EffectDefer:
-		return checkDefer(unit, eff)
+		return checkDefer(&unit.Messages[eff.Index])
 	case model.EffectRetry:
-		return checkRetry(unit, eff)
+		return model.CheckRetry(&unit.Messages[eff.Index])
 	case model.EffectJobResult:
 		return en.CheckResult(ctx, eff.Queue, unit, eff.Value)
 	case model.EffectChild:
@@ -166,10 +172,5 @@ func (en *Encoder) checkBegin(ctx context.Context, eff *model.Effect) error {
 }
 
 func holds(u *model.Unit, conversation string) bool {
-	for i := range u.Messages {
-		if u.Messages[i].Conversation == conversation {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(u.Messages, func(m broker.Message) bool { return m.Conversation == conversation })
 }

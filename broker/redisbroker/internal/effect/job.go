@@ -67,6 +67,5 @@ const typeMark = ":"
 
 // markText adds an effect that marks a result as text. It must follow result, the effect that encodeResult returned for unit number u.
 func (c *List) markText(u int, result []any) {
-	c.Effects = append(c.Effects, u, "J", typeMark+result[1].(string), "text")
-	c.Neffects++
+	c.add(u, "J", typeMark+result[1].(string), "text")
 }

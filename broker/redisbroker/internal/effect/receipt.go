@@ -108,11 +108,11 @@ func (c *List) AddReceipt(u int, r *model.DatabaseReceipt) error {
 	for i, n := range r.After {
 		earlier[i] = strconv.FormatInt(n, 10)
 	}
-	c.Effects = append(c.Effects, u, "A", r.Source, r.Number, r.Deadline.UnixMilli(), strings.Join(earlier, " "), r.Group)
+
+	c.add(u, "A", r.Source, r.Number, r.Deadline.UnixMilli(), strings.Join(earlier, " "), r.Group)
 	for _, args := range effects {
-		c.Effects = append(append(c.Effects, u), args...)
+		c.add(u, args...)
 	}
-	c.Neffects += 1 + len(effects)
 	return nil
 }
 

@@ -29,8 +29,7 @@ func (en *Encoder) listHandled(c *List, queue string, unit *model.Unit, effects 
 			m.Ref, m.Conversation, m.MessageSeq, record.Escape(m.StoredUID), m.EnqueuedAt.UnixMilli(), m.Resubmitted, en.fateFields(effects, i))
 	}
 	if lines.Len() > 0 {
-		c.Effects = append(c.Effects, 1, "Z", handledGroup, lines.String())
-		c.Neffects++
+		c.add(1, "Z", handledGroup, lines.String())
 	}
 }
 
@@ -71,8 +70,7 @@ func (c *List) AddHandled(u int, r *model.DatabaseReceipt) {
 	effects, _ := decodeEffects(r.Effects)
 	for _, stored := range effects {
 		if listsHandled(stored) {
-			c.Effects = append(c.Effects, u, "H", stored[2])
-			c.Neffects++
+			c.add(u, "H", stored[2])
 		}
 	}
 }

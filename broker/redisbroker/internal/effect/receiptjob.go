@@ -30,8 +30,7 @@ func (c *List) describeJob(unit *model.Unit, effects []model.Effect) {
 		first := broker.Outgoing{Type: m.Type, Properties: m.Properties, PropertyTypes: m.PropertyTypes, StandardProperties: m.StandardProperties}
 		rest = record.RestOf(&first, m.MessageID)
 	}
-	c.Effects = append(c.Effects, 1, "J", descriptionMark+m.JobUID+"|"+m.JobOrigin, rest)
-	c.Neffects++
+	c.add(1, "J", descriptionMark+m.JobUID+"|"+m.JobOrigin, rest)
 }
 
 func describesJob(stored []any) bool {

@@ -8,16 +8,8 @@ import (
 	"parley/internal/model"
 )
 
-// checkRetry checks that an EffectRetry names a message of the unit that can fail alone.
-func checkRetry(unit *model.Unit, e *model.Effect) error {
-	if err := checkSingle(unit, e); err != nil {
-		return err
-	}
-	return model.CheckRetry(&unit.Messages[e.Index])
-}
-
 func encodeRetry(unit *model.Unit, e *model.Effect) ([]any, error) {
-	if err := checkRetry(unit, e); err != nil {
+	if err := model.CheckRetry(&unit.Messages[e.Index]); err != nil {
 		return nil, err
 	}
 	pause := int64(-1)

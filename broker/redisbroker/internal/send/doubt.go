@@ -35,12 +35,12 @@ func (s *sender) recall(ctx context.Context, job *sendJob, out []model.Receipt) 
 	if len(found) == 0 || job.key != nil || job.signal != nil { // the server recognises a key itself, and signals share their id
 		return nil, nil
 	}
-	wait := time.NewTimer(sendTimeout)
-	defer wait.Stop()
+
+	timeout := time.After(sendTimeout)
 	for _, d := range found {
 		select {
 		case <-d.job.known:
-		case <-wait.C:
+		case <-timeout:
 			return nil, s.unknown(job.ids, nil)
 		case <-ctx.Done():
 			return nil, s.unknown(job.ids, ctx.Err())

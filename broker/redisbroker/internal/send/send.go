@@ -175,10 +175,7 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 		rest = record.Unnamed(rest)
 	}
 	job.ids = append(job.ids, r.MessageID)
-	owner := ""
-	if m.SessionID != "" {
-		owner = record.SessionGroup(m.SessionID)
-	}
+
 	due := ""
 	if !m.At.IsZero() {
 		due = strconv.FormatInt(m.At.UnixMilli(), 10)
@@ -187,7 +184,7 @@ func (ss *Senders) encodeOutgoing(job *sendJob, m *broker.Outgoing, q *broker.Qu
 	if q.Topic != nil && q.Compression != "" {
 		job.bodies = append(job.bodies, body)
 	}
-	job.args = append(job.args, owner, body.Mark(rest), body.Bytes, record.Duration(m.TTL), record.Duration(m.Delay), due)
+	job.args = append(job.args, record.OwnerOf(m.SessionID), body.Mark(rest), body.Bytes, record.Duration(m.TTL), record.Duration(m.Delay), due)
 	job.timed = job.timed || m.TTL > 0 || m.Delay > 0 || due != "" || body.IsCompressed()
 	size := m.Size()
 	job.props += size - len(m.Body)

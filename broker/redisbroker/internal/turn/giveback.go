@@ -10,10 +10,8 @@ import (
 
 // owed tracks background releases of readers' units, which continue after the caller has returned.
 type owed struct {
-	mu   sync.Mutex // guards stop and closed
-	stop []context.CancelFunc
-	wg   sync.WaitGroup
-	shut bool
+	mu sync.Mutex // so that none starts once StopGivingBack waits
+	wg sync.WaitGroup
 }
 
 // Close implements model.Reader. Even after a failed call, it releases uncounted everything that the server holds under the
@@ -41,16 +39,15 @@ func (rs *Readers) giveBack(ctx context.Context, key string, lease time.Duration
 	return nil
 }
 
-// owe retries giveBack in the background for the duration left.
+// owe retries giveBack in the background for the duration left, or until the client is closed.
 func (rs *Readers) owe(key string, left time.Duration, names []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), left)
 	rs.owed.mu.Lock()
 	defer rs.owed.mu.Unlock()
-	if rs.owed.shut {
-		cancel()
+	if rs.conn.Life().Err() != nil {
 		return
 	}
-	rs.owed.stop = append(rs.owed.stop, cancel)
+
+	ctx, cancel := context.WithTimeout(rs.conn.Life(), left)
 	rs.owed.wg.Go(func() {
 		defer cancel()
 		for _, name := range names {
@@ -65,18 +62,9 @@ func (rs *Readers) owe(key string, left time.Duration, names []string) {
 	})
 }
 
-// close stops the background retries.
-func (o *owed) close() {
-	o.mu.Lock()
-	o.shut = true
-	stop := o.stop
-	o.stop = nil
-	o.mu.Unlock()
-	for _, f := range stop {
-		f()
-	}
-	o.wg.Wait()
+// StopGivingBack waits until the background retries of releases have stopped. Call it after conn.Client.EndCalls.
+func (rs *Readers) StopGivingBack() {
+	rs.owed.mu.Lock()
+	defer rs.owed.mu.Unlock()
+	rs.owed.wg.Wait()
 }
-
-// StopGivingBack stops the background retries of releases.
-func (rs *Readers) StopGivingBack() { rs.owed.close() }

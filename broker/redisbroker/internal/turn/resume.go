@@ -2,7 +2,8 @@ package turn
 
 import (
 	"context"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,11 +23,8 @@ func (r *Reader) resume(ctx context.Context, settle []model.Settlement) (map[uin
 	for i := range settle {
 		settling[settle[i].Unit.ID] = true
 	}
-	ids := make([]uint64, 0, len(r.held))
-	for id := range r.held {
-		ids = append(ids, id)
-	}
-	sort.Slice(ids, func(i, j int) bool { return ids[i] > ids[j] }) // newest first, as Redis stores consecutive units of a session (lazy/runs.lua)
+	ids := slices.Sorted(maps.Keys(r.held))
+	slices.Reverse(ids) // newest first, as Redis stores consecutive units of a session (lazy/runs.lua)
 	next := r.newName()
 	r.mu.Lock()
 	r.next = next
@@ -80,9 +78,6 @@ func (r *Reader) resumed(next string, ids []uint64, ans []string) (map[uint64]bo
 }
 
 func joinRefs(u *model.Unit) string {
-	if len(u.Messages) == 1 {
-		return u.Messages[0].Ref
-	}
 	refs := make([]string, len(u.Messages))
 	for i := range u.Messages {
 		refs[i] = u.Messages[i].Ref

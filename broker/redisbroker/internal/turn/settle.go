@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
@@ -129,19 +130,21 @@ func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue 
 	if err != nil {
 		return nil, err
 	}
-	t := readSettled(v)
-	if t.refusal == "NOENT" {
+
+	reply, _ := v.(string)
+	if reply == "NOENT" {
 		return nil, broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	}
-	if len(t.tokens) != len(many) {
+	codes := strings.Split(reply, "\n")
+	if len(codes) != len(many) {
 		return nil, broker.ErrCorrupt.With("the reply of a settlement on queue %q", queue)
 	}
 	out := make([]model.SettleResult, len(many))
 	for i := range many {
-		if out[i] = settleResult(&many[i].Settlement, t.tokens[i]); out[i].Consequence == model.Lost {
+		if out[i] = settleResult(&many[i].Settlement, codes[i]); out[i].Consequence == model.Lost {
 			out[i].Err = broker.ErrLockLost.With(catalog.LostToken, many[i].Token)
 		}
-		out[i].JobCancelled = t.tokens[i] == "cancelled"
+		out[i].JobCancelled = codes[i] == "cancelled"
 		if len(many[i].Effects) > 0 {
 			rc.readers.published([]model.Settlement{many[i].Settlement}, out[i:i+1])
 		}

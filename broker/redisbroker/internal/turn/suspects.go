@@ -167,11 +167,11 @@ func (r *Reader) endedClaims(ctx context.Context, wanted []claim) (ended []claim
 
 // checkClaims calls the script suspect for claims on one queue.
 func (r *Reader) checkClaims(ctx context.Context, queueKey string, claims []claim, room string) (crashed int64, states []string, err error) {
-	var messages []any
+	args := []any{r.readers.conn.Now(), room}
 	for _, c := range claims {
-		messages = append(messages, c.holder, c.ref, c.group)
+		args = append(args, c.holder, c.ref, c.group)
 	}
-	reply, err := r.readers.conn.RepeatStrings(ctx, "suspect", queueKey, append([]any{r.readers.conn.Now(), room}, messages...)...)
+	reply, err := r.readers.conn.RepeatStrings(ctx, "suspect", queueKey, args...)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -77,12 +77,10 @@ func (l *waitLine) tryLead() bool {
 
 // lead waits until the caller is the first of the line. It returns false at the deadline or when ctx ends.
 func (l *waitLine) lead(ctx context.Context, deadline time.Time) bool {
-	t := time.NewTimer(time.Until(deadline))
-	defer t.Stop()
 	select {
 	case l.head <- struct{}{}:
 		return true
-	case <-t.C:
+	case <-time.After(time.Until(deadline)):
 	case <-ctx.Done():
 	}
 	return false

@@ -113,12 +113,7 @@ func (k *agenda) forgetDues() {
 	k.stir()
 }
 
-func (k *agenda) stir() {
-	select {
-	case k.changed <- struct{}{}:
-	default:
-	}
-}
+func (k *agenda) stir() { wake.Signal(k.changed) }
 
 // node returns the node of that name; k.mu is held.
 func (k *agenda) node(name string) *nodeAgenda {
@@ -142,9 +137,8 @@ func (m *Maintainer) Maintain(ctx context.Context) (model.MaintenanceReport, err
 	m.startNamespaceTasks(ctx)
 	m.unsee(ctx)
 	m.state.begin()
-	patience := time.NewTimer(PassPatience)
-	defer patience.Stop()
-	enough := patience.C
+
+	enough := time.After(PassPatience)
 	if m.conn.TestsTime() { // a test's clock stands still, so that a pass can do everything
 		enough = nil
 	}
@@ -252,12 +246,8 @@ func (m *Maintainer) unsee(ctx context.Context) {
 		return
 	}
 	names := m.queuesToInspect(includesIdle)
-	prefixes := make([]string, len(names))
-	for i, name := range names {
-		prefixes[i] = m.conn.Keys().Prefix(name)
-	}
 	m.forwardDeadLetters(ctx, names)
-	parts := m.conn.ByNode(ctx, prefixes)
+	parts := m.conn.ByNode(ctx, m.conn.Keys().Prefixes(names))
 	m.state.mu.Lock()
 	defer m.state.mu.Unlock()
 	m.state.looked = time.Now()

@@ -37,7 +37,7 @@ func (pr *Promoter) Promote(ctx context.Context, prefix string) error {
 		return err
 	}
 	var rep model.MaintenanceReport
-	_, _, err := pr.dueAll(ctx, prefix, &rep)
+	err := pr.dueAll(ctx, prefix, &rep)
 	if observe := pr.Reaped.Load(); observe != nil {
 		for i := range rep.DeadReaders {
 			(*observe)(&rep.DeadReaders[i])
@@ -80,24 +80,21 @@ func ParseDue(a []string) (d DueReply, ok bool) {
 }
 
 // dueAll calls due until nothing more is due. It leaves a burst of run-time schedules to maintenance, since that may never end.
-func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *model.MaintenanceReport) (next int64, promoted int, err error) {
+func (pr *Promoter) dueAll(ctx context.Context, prefix string, rep *model.MaintenanceReport) error {
 	for pace := new(Pace); ; pace.Yield(ctx, pr.conn, prefix) {
 		done := pace.Measure()
 		a, err := pr.conn.RepeatStrings(ctx, "due", prefix+"meta", pr.conn.Now(), pr.conn.Direct(), pace.Limit())
 		done()
-		if err != nil {
-			return 0, promoted, err
-		}
 		d, ok := ParseDue(a)
-		if !ok {
-			return 0, promoted, nil
+		if err != nil || !ok {
+			return err
 		}
-		promoted += d.Promoted
+
 		if err := pr.FollowDue(ctx, prefix, &d, rep); err != nil {
-			return d.Next, promoted, err
+			return err
 		}
 		if (!d.More || d.onlyRuns) && len(d.Dead) == 0 {
-			return d.Next, promoted, nil
+			return nil
 		}
 	}
 }

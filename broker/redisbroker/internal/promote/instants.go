@@ -134,9 +134,6 @@ func (pr *Promoter) replan(ctx context.Context, prefix string, now time.Time) er
 
 // replanSome is replan for the alternating names and records in kv. It also re-arms a timer that fired before the clock was set back.
 func (pr *Promoter) replanSome(ctx context.Context, prefix string, now time.Time, kind string, kv []string) error {
-	if len(kv) == 0 {
-		return nil
-	}
 	armed, fired := make([]*redis.FloatCmd, len(kv)/2), make([]*redis.StringCmd, len(kv)/2)
 	_, err := pr.conn.Redis().Pipelined(ctx, func(p redis.Pipeliner) error {
 		for i := range armed {

@@ -25,8 +25,8 @@ func (pr *Promoter) PromoteTopic(ctx context.Context, prefix string) error {
 	if record.Int(ready) == 0 && record.Int(due) == 0 {
 		return nil
 	}
-	var rep model.MaintenanceReport
-	if _, _, err := pr.dueAll(ctx, key, &rep); err != nil {
+
+	if err := pr.dueAll(ctx, key, new(model.MaintenanceReport)); err != nil {
 		return err
 	}
 	_, err = pr.topics.Waiting(ctx, name)

@@ -35,7 +35,6 @@ type call struct {
 	ids    []byte // for duplicate detection
 	keys   []any  // idempotency keys, five arguments each
 	before *form  // the previous message's form
-	to     string // the encoded subscriptions of before
 }
 
 func (t *topic) newCall() *call { return &call{topic: t, places: map[int]string{}} }
@@ -59,7 +58,7 @@ func (c *call) add(p part) {
 		f := &s.forms[i]
 		if to := c.targets(f.to, p.from, p.to); to != "" {
 			c.parts = append(c.parts, f.owner, f.rest, f.ttl, f.reason, f.text, to)
-			c.before, c.to = f, to
+			c.before = f
 			forms++
 		}
 	}

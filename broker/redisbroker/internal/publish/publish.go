@@ -114,7 +114,7 @@ func (p *Publisher) store(ctx context.Context, name string, call func(*topic) ([
 		if left <= 0 {
 			return nil, broker.ErrRulesChanging.With("the subscriptions or rules of topic %q are being changed since %v; nothing was stored. If nobody does so now, an apply was cut short: apply its file again", name, rulesPatience)
 		}
-		if sleep.For(ctx, pause); ctx.Err() != nil {
+		if !sleep.For(ctx, pause) {
 			return nil, fmt.Errorf("send to topic %q: nothing is stored: %w", name, ctx.Err())
 		}
 		left -= pause

@@ -192,10 +192,7 @@ func (t *topic) form(m *Message, out *broker.Outgoing, rule string) form {
 	if m.Unnamed && out.MessageID == m.MessageID || out.Properties[model.PropertyDeadLetterSource] != "" { // no queue further on may drop it as a duplicate
 		f.rest = record.Unnamed(f.rest)
 	}
-	f.rest = m.Stored.Mark(f.rest)
-	if out.SessionID != "" {
-		f.owner = record.SessionGroup(out.SessionID)
-	}
+	f.rest, f.owner = m.Stored.Mark(f.rest), record.OwnerOf(out.SessionID)
 	return f
 }
 

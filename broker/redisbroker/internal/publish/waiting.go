@@ -162,9 +162,6 @@ func (p *Publisher) waiting(ctx context.Context, name string, list []redis.XMess
 
 // progress reads the fan-out progress of messages whose copies take several calls.
 func (p *Publisher) progress(ctx context.Context, name string, msgs []*Message) error {
-	if len(msgs) == 0 {
-		return nil
-	}
 	refs := make([]string, len(msgs))
 	for i, m := range msgs {
 		refs[i] = m.ref

@@ -1,13 +1,15 @@
 package reclaim
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/server"
@@ -63,10 +65,9 @@ func (r *Reclaimer) Due() bool { return time.Now().UnixMilli() >= r.nextCheck.Lo
 func (r *Reclaimer) Run(ctx context.Context) error {
 	byNode := r.jobQueues(ctx)
 	var anyLimit atomic.Bool
-	var nodes sync.WaitGroup
-	errs := make(chan error, len(byNode))
+	var nodes errgroup.Group
 	for address, prefixes := range byNode {
-		nodes.Go(func() {
+		nodes.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, server.LookTimeout)
 			defer cancel()
 			memory, _, err := r.conn.NodeMemory(ctx, prefixes[0])
@@ -79,22 +80,18 @@ func (r *Reclaimer) Run(ctx context.Context) error {
 					return err
 				})
 			}
-			if !errors.Is(err, context.DeadlineExceeded) { // the next run continues
-				errs <- err
+			if errors.Is(err, context.DeadlineExceeded) { // the next run continues
+				return nil
 			}
+			return err
 		})
 	}
-	nodes.Wait()
-	close(errs)
+	failed := nodes.Wait()
 	pause := checkEvery
 	if len(byNode) > 0 && !anyLimit.Load() {
 		pause = checkUnlimitedEvery
 	}
 	r.nextCheck.Store(time.Now().Add(pause).UnixMilli())
-	var failed error
-	for err := range errs {
-		failed = cmp.Or(failed, err)
-	}
 	return failed
 }
 
@@ -140,17 +137,11 @@ func (r *Reclaimer) awaitRoom(ctx context.Context, prefixes []string, percent in
 
 // jobQueues returns the key prefixes of the job queues, by node.
 func (r *Reclaimer) jobQueues(ctx context.Context) map[string][]string {
-	known := r.dir.Now()
-	var prefixes []string
-	for _, name := range known.QueueNames() {
-		if q, _ := known.Queue(name); q.Settings.Jobs.On() {
-			prefixes = append(prefixes, r.conn.Keys().Prefix(name))
-		}
-	}
-	if len(prefixes) == 0 {
+	queues := r.dir.Now().QueuesWith(func(q *broker.QueueSettings) bool { return q.Jobs.On() })
+	if len(queues) == 0 {
 		return nil
 	}
-	return r.conn.ByNode(ctx, prefixes)
+	return r.conn.ByNode(ctx, r.conn.Keys().Prefixes(queues))
 }
 
 func (r *Reclaimer) node(address string) *node {

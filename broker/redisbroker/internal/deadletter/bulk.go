@@ -30,9 +30,8 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 	if err != nil {
 		return broker.ResubmitJob{}, err
 	}
-	where := broker.FormatTransferDeadLetterPath(queue)
+
 	if !isTransfer(path) { // each transfer dead letter has its own target queue
-		where = broker.FormatDeadLetterPath(queue)
 		status, err := catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(queue)).Result()
 		if err != nil {
 			return broker.ResubmitJob{}, d.conn.Fault("look at queue "+queue, err)
@@ -44,7 +43,7 @@ func (d *DeadLetters) PlanResubmit(ctx context.Context, path string) (broker.Res
 			return broker.ResubmitJob{}, err
 		}
 	}
-	plan, err := d.PlanPurge(ctx, where)
+	plan, err := d.PlanPurge(ctx, deadPath(path))
 	return broker.ResubmitJob{Name: strings.ToLower(rand.Text()[:8]), Path: path, Letters: plan.Messages, Last: plan.Last, Numbering: plan.Numbering, Client: d.conn.Actor(ctx)}, err
 }
 

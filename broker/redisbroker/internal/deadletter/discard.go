@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"cmp"
 	"context"
 
 	"parley/broker"
@@ -12,11 +13,8 @@ import (
 // letters, and the actor. An error does not undo earlier deletions.
 // Its first step emits the event.
 func (d *DeadLetters) Discard(ctx context.Context, path string, w model.DeadLetterWalk, letters int64) (deleted int64, err error) {
-	prefix, queue := d.conn.Keys().DeadPrefix(path)
-	where := broker.FormatDeadLetterPath(queue)
-	if isTransfer(path) {
-		where = broker.FormatTransferDeadLetterPath(queue)
-	}
+	prefix, _ := d.conn.Keys().DeadPrefix(path)
+	where := deadPath(path)
 	var numbers []any
 	tell, bytes := any(letters), 0
 	var stopped error
@@ -49,8 +47,5 @@ func (d *DeadLetters) Discard(ctx context.Context, path string, w model.DeadLett
 	if err == nil && stopped == nil {
 		flush()
 	}
-	if stopped != nil {
-		err = stopped
-	}
-	return deleted, err
+	return deleted, cmp.Or(stopped, err)
 }

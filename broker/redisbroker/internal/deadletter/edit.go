@@ -106,10 +106,8 @@ func (d *DeadLetters) replace(ctx context.Context, queue string, seq int64, m *b
 	if err := d.catchUp(ctx, queue, seq); err != nil {
 		return model.Receipt{}, err
 	}
-	id, owner := rand.Text()[:idLength], ""
-	if m.SessionID != "" {
-		owner = record.SessionGroup(m.SessionID)
-	}
+
+	id, owner := rand.Text()[:idLength], record.OwnerOf(m.SessionID)
 	sentTo := queue
 	if topic, _, ok := broker.SplitSubscription(queue); ok {
 		sentTo = topic // a subscription takes its compression setting from its topic

@@ -60,7 +60,8 @@ func (d *DeadLetters) notForwarded(ctx context.Context, path string, letters []*
 		if m.Dead == nil || m.Dead.Reason == model.ReasonEdited || m.Dead.Raw != nil { // the script reports why these cannot be resubmitted
 			continue
 		}
-		if why[i] = d.wants(ctx, path, m, to); model.Unanswered(why[i]) {
+		why[i] = d.wants(ctx, path, m, to)
+		if model.Unanswered(why[i]) {
 			return nil, why[i]
 		}
 	}

@@ -53,11 +53,8 @@ func (d *DeadLetters) forRules(ctx context.Context, path string, m *broker.Messa
 	if !readsBody || m.Body != nil || m.Omitted == 0 {
 		return m, err
 	}
-	_, queue := d.conn.Keys().DeadPrefix(path)
-	if !isTransfer(path) {
-		path = broker.FormatDeadLetterPath(queue) // a caller may have named the queue itself
-	}
-	list, err := d.messages.Peek(ctx, path, m.SequenceNumber, 1)
+
+	list, err := d.messages.Peek(ctx, deadPath(path), m.SequenceNumber, 1)
 	if len(list) == 0 || list[0].SequenceNumber != m.SequenceNumber { // it has just gone, so nothing is resubmitted
 		return m, err
 	}

@@ -51,17 +51,14 @@ func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int6
 	if err != nil {
 		return err
 	}
-	again := d.resubmit
-	if isTransfer(path) {
-		again = d.resend
-	}
+
 	told := false
 	for i, seq := range seqs {
 		tell := strconv.Itoa(len(seqs) - i)
 		if told {
 			tell = ""
 		}
-		r, err := again(ctx, queue, seq, tell)
+		r, err := d.resubmit(ctx, deadPath(path), queue, seq, tell)
 		if err != nil && (ctx.Err() != nil || model.Unanswered(err)) {
 			return err
 		}
@@ -74,14 +71,22 @@ func (d *DeadLetters) ResubmitEach(ctx context.Context, path string, seqs []int6
 // target returns the queue that owns the dead letters at path.
 func (d *DeadLetters) target(ctx context.Context, path string) (queue string, err error) {
 	_, queue = d.conn.Keys().DeadPrefix(path)
-	if _, err := d.dir.QueueEntry(ctx, queue); err != nil {
-		return "", err
-	}
-	return queue, nil
+	_, err = d.dir.QueueEntry(ctx, queue)
+	return queue, err
 }
 
-func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tell string) (model.Receipt, error) {
-	where := broker.FormatDeadLetterPath(queue)
+// deadPath returns the path of the sub-queue that path selects. A caller may have named the queue itself, which selects its dead-letter queue.
+func deadPath(path string) string {
+	queue := broker.ParsePath(path).Entity
+	if isTransfer(path) {
+		return broker.FormatTransferDeadLetterPath(queue)
+	}
+	return broker.FormatDeadLetterPath(queue)
+}
+
+// resubmit sends the dead letter seq at where back to queue, or a transfer dead letter to the queue that rejected it. tell is the count that
+// the event reports, or "" for no event.
+func (d *DeadLetters) resubmit(ctx context.Context, where, queue string, seq int64, tell string) (model.Receipt, error) {
 	m, err := d.find(ctx, where, seq)
 	if err != nil {
 		return model.Receipt{}, err
@@ -93,10 +98,14 @@ func (d *DeadLetters) resubmit(ctx context.Context, queue string, seq int64, tel
 	if err != nil {
 		return model.Receipt{}, err
 	}
-	if err := d.catchUp(ctx, queue, seq); err != nil {
-		return model.Receipt{}, err
+
+	var a []string
+	meta, actor := d.conn.Keys().Prefix(queue)+"meta", record.Escape(d.conn.Actor(ctx))
+	if isTransfer(where) {
+		a, err = d.conn.RepeatStrings(ctx, "resend", meta, d.conn.Now(), d.conn.Direct(), seq, tell, actor)
+	} else if err = d.catchUp(ctx, queue, seq); err == nil {
+		a, err = d.conn.RepeatStrings(ctx, "resubmit", meta, d.conn.Now(), letter[0], tell, actor)
 	}
-	a, err := d.conn.RepeatStrings(ctx, "resubmit", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), letter[0], tell, record.Escape(d.conn.Actor(ctx)))
 	if err != nil {
 		return model.Receipt{}, err
 	}

@@ -13,28 +13,6 @@ import (
 // queues.
 func isTransfer(path string) bool { return broker.ParsePath(path).Sub == broker.SubTransfer }
 
-// resend sends the transfer dead letter seq of queue to the queue that rejected it. tell is the count that the event reports, or "" for no event.
-func (d *DeadLetters) resend(ctx context.Context, queue string, seq int64, tell string) (model.Receipt, error) {
-	where := broker.FormatTransferDeadLetterPath(queue)
-	m, err := d.find(ctx, where, seq)
-	if err != nil {
-		return model.Receipt{}, err
-	}
-	stay, err := d.stay(ctx, where, []*broker.Message{m})
-	if err == nil {
-		err = stay[0]
-	}
-	if err != nil {
-		return model.Receipt{}, err
-	}
-	a, err := d.conn.RepeatStrings(ctx, "resend", d.conn.Keys().Prefix(queue)+"meta", d.conn.Now(), d.conn.Direct(), seq, tell,
-		record.Escape(d.conn.Actor(ctx)))
-	if err != nil {
-		return model.Receipt{}, err
-	}
-	return outcome(where, m, a)
-}
-
 // unsent is the counterpart of refusal for a transfer dead letter.
 func unsent(queue string, seq int64, _ string, a []string) (int64, error) {
 	where := broker.FormatTransferDeadLetterPath(queue)
@@ -73,7 +51,6 @@ func (d *DeadLetters) takes(ctx context.Context, where string, m *broker.Message
 	}
 	s, known := status[target]
 	if !known {
-		var err error
 		if s, err = catalog.ReadStatus(ctx, d.conn.Redis(), d.conn.Keys().Prefix(target)).Required(); err != nil {
 			return d.conn.Fault("ask queue "+target, err)
 		}

@@ -296,7 +296,7 @@ func redisCost(b *testing.B, row growthRow, n int) (seconds float64, longest tim
 	}
 	work := row.prepare(x, n)
 	for _, name := range scripts.Names { // compiling them is no part of the work
-		x.ok(x.b.conn.LoadScript(b.Context(), server, name))
+		x.ok(server.ScriptLoad(b.Context(), x.b.conn.TextOf(name)).Err())
 	}
 	x.do(b, "CONFIG", "SET", "slowlog-log-slower-than", 1000, "slowlog-max-len", 100_000)
 	x.do(b, "SLOWLOG", "RESET")

@@ -122,11 +122,8 @@ func (c *Clock) KnownClock(node string) (time.Time, bool) {
 
 // Now returns the clock override argument that every script takes.
 func (c *Clock) Now() string {
-	if c.override == nil {
-		return ""
-	}
-	if ms := c.override(); ms != 0 {
-		return fmt.Sprint(ms)
+	if t, ok := c.TestClock(); ok {
+		return fmt.Sprint(t.UnixMilli())
 	}
 	return ""
 }

@@ -73,10 +73,7 @@ func (cl *Client) evalDurably(ctx context.Context, c *Confirmation, cmd *redis.C
 		}
 		start := time.Now()
 		wait := redis.NewIntCmd(ctx, "wait", c.Want, c.waitMillis(ctx))
-		_, _ = node.Pipelined(ctx, func(p redis.Pipeliner) error {
-			_ = p.Process(ctx, cmd)
-			return p.Process(ctx, wait)
-		})
+		_, _ = node.Pipelined(ctx, func(p redis.Pipeliner) error { return p.BatchProcess(ctx, cmd, wait) })
 		c.Got, c.rejected = wait.Val(), cl.Fault("wait", wait.Err())
 		v, err := cmd.Result()
 		if err == nil || !clustered {

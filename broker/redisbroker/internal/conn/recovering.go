@@ -32,8 +32,7 @@ func (cl *Client) awaitFence(ctx context.Context, key string, call func() (any, 
 		giveUp = deadline.Add(-2 * fencePoll)
 	}
 	for {
-		sleep.For(ctx, fencePoll)
-		if ctx.Err() != nil {
+		if !sleep.For(ctx, fencePoll) {
 			return nil, ctx.Err()
 		}
 		v, err := call()

@@ -58,20 +58,17 @@ func (m *merge) Pop() any {
 // open reads the first page of each stream.
 func (m *merge) open(ctx context.Context, queues []string) error {
 	for some := range slices.Chunk(queues, inspect.QueuesTogether) {
-		replies := make([]*redis.XMessageSliceCmd, len(some))
-		_, err := m.events.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, q := range some {
-				from, to := m.bounds(&eventStream{queue: q})
-				replies[i] = m.read(ctx, pipe, q, from, to, firstEvents)
-			}
-			return nil
+		replies, err := m.events.conn.PipeEach(ctx, some, func(pipe redis.Pipeliner, q string) *redis.XMessageSliceCmd {
+			from, to := m.bounds(&eventStream{queue: q})
+			return m.read(ctx, pipe, q, from, to, firstEvents)
 		})
 		if err != nil {
 			return m.events.conn.Fault("read events", err)
 		}
 		for i, q := range some {
 			s := &eventStream{queue: q, want: firstEvents}
-			if s.fill(replies[i].Val()); s.locate() {
+			s.fill(replies[i].Val())
+			if s.locate() {
 				m.heads = append(m.heads, s)
 			}
 		}

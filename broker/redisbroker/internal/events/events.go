@@ -25,9 +25,9 @@ type Events struct {
 	tail *Tail
 }
 
-// New returns an Events whose followers share tail.
-func New(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory, tail *Tail) *Events {
-	return &Events{hub: hub, conn: conn, dir: dir, tail: tail}
+// New returns an Events whose followers share one Tail.
+func New(hub *wake.Hub, conn *conn.Client, dir *catalog.Directory) *Events {
+	return &Events{hub: hub, conn: conn, dir: dir, tail: &Tail{turn: make(chan struct{}, 1)}}
 }
 
 // place is an event's position in the merged sequence. Each queue has its own event stream, since a script cannot reach other slots, and the

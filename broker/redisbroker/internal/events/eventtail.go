@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/wake"
 	"parley/internal/system/sleep"
 )
 
@@ -30,9 +31,6 @@ const (
 
 	clocksApart = 100 * time.Millisecond // clock skew between Cluster masters that is tolerated without delaying events
 )
-
-// NewTail returns a tail of which nothing was read.
-func NewTail() *Tail { return &Tail{turn: make(chan struct{}, 1)} }
 
 // read returns the current tail: list has every event from the time from up to, but excluding, to. late means that more may already have
 // happened on a Cluster master whose clock is behind.
@@ -108,12 +106,7 @@ func (es *Events) mastersTime(ctx context.Context) (first, last uint64, err erro
 // server is unreachable.
 func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, yield func(broker.Event) bool) error {
 	news := make(chan struct{}, 1)
-	defer es.hub.ListenNews(func() {
-		select {
-		case news <- struct{}{}:
-		default:
-		}
-	})()
+	defer es.hub.ListenNews(func() { wake.Signal(news) })()
 	said := false
 	for {
 		begun := time.Now()

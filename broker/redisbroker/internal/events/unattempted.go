@@ -17,6 +17,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/broker/redisbroker/internal/wake"
 )
 
 // Scripts note each dead letter that no attempt has made in the queue's list unattempted (lazy/unattempted.lua). Those are no events, since
@@ -43,10 +44,7 @@ func (es *Events) ExportUnattempted(ctx context.Context, export Exporter) {
 		mu.Lock()
 		defer mu.Unlock()
 		noted[prefix] = true
-		select {
-		case changed <- struct{}{}:
-		default:
-		}
+		wake.Signal(changed)
 	})()
 	pending := map[string]bool{}
 	var retry <-chan time.Time
@@ -96,17 +94,12 @@ func (es *Events) exportAll(ctx context.Context, pending map[string]bool, export
 // queuesWithNotes returns their key prefixes; after an error, those that it has found.
 func (es *Events) queuesWithNotes(ctx context.Context) (prefixes []string, err error) {
 	queues, err := es.dir.QueueNames(ctx)
-	for some := range slices.Chunk(queues, queuesPerCall) {
-		exist := map[string]*redis.IntCmd{}
-		_, failure := es.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for _, queue := range some {
-				prefix := es.conn.Keys().Prefix(queue)
-				exist[prefix] = pipe.Exists(ctx, prefix+"unattempted")
-			}
-			return nil
+	for some := range slices.Chunk(es.conn.Keys().Prefixes(queues), queuesPerCall) {
+		exist, failure := es.conn.PipeEach(ctx, some, func(pipe redis.Pipeliner, prefix string) *redis.IntCmd {
+			return pipe.Exists(ctx, prefix+"unattempted")
 		})
-		for prefix, reply := range exist {
-			if reply.Val() == 1 {
+		for i, prefix := range some {
+			if exist[i].Val() == 1 {
 				prefixes = append(prefixes, prefix)
 			}
 		}

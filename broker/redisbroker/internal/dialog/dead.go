@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/model"
@@ -29,21 +28,9 @@ func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Messag
 	}
 	c := &effect.List{Neffects: 1}
 	c.Effects = []any{1, "R", m.SequenceNumber, lock, stateText(state), record.Escape(ds.conn.Actor(ctx))}
-	for i := range effects {
-		if effects[i].Kind == model.EffectBegin {
-			c.Ids = append(c.Ids, effects[i].Conversation)
-		}
-	}
-	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &model.Unit{Group: lock}, effects); err != nil {
+	switch a, err := ds.run(ctx, "commit a dead letter of "+path, queue, c, &model.Unit{Group: lock}, effects, ""); {
+	case err != nil:
 		return err
-	}
-	v, err := ds.senders.Sender(queue).Work(ctx, c, "")
-	if err != nil {
-		return ds.conn.Fault("commit a dead letter of "+path, err)
-	}
-	switch a := conn.ToStrings(v); {
-	case len(a) == 0 || a[0] == "NOENT":
-		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	case a[0] != "ERR":
 		return nil
 	case a[1] == broker.ErrUnknownMessage.Reason:
@@ -59,17 +46,15 @@ func (ds *Dialogs) CommitDead(ctx context.Context, path string, m *broker.Messag
 
 // lockOf is the lock name of the group that a dead letter belongs to now; "" without one, and when its conversation has ended.
 func (ds *Dialogs) lockOf(ctx context.Context, m *broker.Message) (string, error) {
-	switch {
-	case m.Conversation != "":
-		_, lock, err := ds.group(ctx, m.Conversation)
-		if errors.Is(err, broker.ErrUnknownConversation) {
-			return "", nil
-		}
-		return lock, err
-	case m.SessionID != "":
-		return record.SessionGroup(m.SessionID), nil
+	if m.Conversation == "" {
+		return record.OwnerOf(m.SessionID), nil
 	}
-	return "", nil
+
+	_, lock, err := ds.group(ctx, m.Conversation)
+	if errors.Is(err, broker.ErrUnknownConversation) {
+		return "", nil
+	}
+	return lock, err
 }
 
 // stateText encodes a group's state as one string, in the format of scripts/lazy/effects.lua.

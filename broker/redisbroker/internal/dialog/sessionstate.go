@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/effect"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
@@ -109,17 +108,11 @@ func (ds *Dialogs) SetSessionState(ctx context.Context, queue, session string, c
 	if len(effects) == 0 {
 		return nil
 	}
-	c := &effect.List{}
-	if err := ds.effects.EncodeEffects(ctx, c, 1, queue, &model.Unit{Group: record.SessionGroup(session)}, effects); err != nil {
+
+	unit := &model.Unit{Group: record.SessionGroup(session)}
+	switch a, err := ds.run(ctx, "set the state of session "+session, queue, &effect.List{}, unit, effects, ""); {
+	case err != nil:
 		return err
-	}
-	v, err := ds.senders.Sender(queue).Work(ctx, c, "")
-	if err != nil {
-		return ds.conn.Fault("set the state of session "+session, err)
-	}
-	switch a := conn.ToStrings(v); {
-	case len(a) == 0 || a[0] == "NOENT":
-		return broker.ErrUnknownEntity.With("queue %q is gone from Redis", queue)
 	case a[0] == "ERR" && a[1] == broker.ErrGroupLocked.Reason:
 		return broker.ErrGroupLocked.With("a reader has session %q, and with it its state: try again when it is done", session)
 	case a[0] == "ERR":

@@ -30,13 +30,8 @@ func New(conn *conn.Client, dir *catalog.Directory) *Archive { return &Archive{c
 func (a *Archive) key(queue, name string) string { return a.conn.Keys().Prefix(queue) + name }
 
 // Queues returns the queues of the cached catalog that have an archive.
-func (a *Archive) Queues() (queues []broker.QueueSettings) {
-	known := a.dir.Now()
-	for _, name := range known.QueuesWith(func(q *broker.QueueSettings) bool { return q.Archive }) {
-		e, _ := known.Queue(name)
-		queues = append(queues, e.Settings)
-	}
-	return queues
+func (a *Archive) Queues() []broker.QueueSettings {
+	return a.dir.Now().SettingsWith(func(q *broker.QueueSettings) bool { return q.Archive })
 }
 
 // Due implements maintain.NamespaceTask.

@@ -148,7 +148,7 @@ type Transcript struct {
 // Read returns the messages that follow cursor, in the order in which they were enqueued. store is nil for a queue without a database.
 // handle may be the conversation's id, which selects the target's side if the queue has had both.
 func (a *Archive) Read(ctx context.Context, store dialogarchive.Store, queue, handle, cursor string, limit int) (Transcript, error) {
-	if !record.IsHandle(handle) || handle != record.ConversationID(handle) {
+	if !record.IsHandle(handle) || handle != model.ConversationID(handle) {
 		return a.readSide(ctx, store, queue, handle, cursor, limit)
 	}
 	entry, err := a.dir.QueueEntry(ctx, queue)

@@ -9,12 +9,13 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/model"
 	"parley/internal/model/dialogarchive"
 	"parley/internal/model/sbxml"
 )
 
 func decodeConversation(row *dialogarchive.Conversation) dialogarchive.Summary {
-	c := dialogarchive.Summary{Handle: row.Handle, ID: record.ConversationID(row.Handle), Outcome: row.Outcome, Ended: row.Ended}
+	c := dialogarchive.Summary{Handle: row.Handle, ID: model.ConversationID(row.Handle), Outcome: row.Outcome, Ended: row.Ended}
 	if e := record.ParseEndpoint(string(row.Endpoint)); e != nil {
 		c.Service, c.FarService, c.Contract, c.Created = e.Service, e.FarService, e.Contract, record.Time(e.Created)
 	}
@@ -60,12 +61,8 @@ func parseSpan(of *dialogarchive.Conversation, member string) span {
 }
 
 func (a *Archive) readSpans(ctx context.Context, queue string, spans ...span) (messages []dialogarchive.Message, err error) {
-	pages := make([]*redis.XMessageSliceCmd, len(spans))
-	_, err = a.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, s := range spans {
-			pages[i] = pipe.XRange(ctx, a.key(queue, "archive"), s.firstID, s.lastID)
-		}
-		return nil
+	pages, err := a.conn.PipeEach(ctx, spans, func(pipe redis.Pipeliner, s span) *redis.XMessageSliceCmd {
+		return pipe.XRange(ctx, a.key(queue, "archive"), s.firstID, s.lastID)
 	})
 	if err != nil {
 		return nil, a.conn.Fault(reading, err)

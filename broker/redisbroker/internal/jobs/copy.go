@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
 	"parley/broker/redisbroker/internal/layout"
@@ -49,17 +47,13 @@ func (js *Jobs) CopyPage(ctx context.Context, q *broker.QueueSettings, by jobhis
 	}
 	entries := reply[2:]
 	// A finished record no longer changes, so it needs no script, which would cost Redis several times as much.
-	records := make([]catalog.JobCmd, len(entries))
-	var gate *redis.StringCmd
-	_, err = js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, entry := range entries {
-			_, number := record.ParseFinished(entry)
-			records[i] = catalog.ReadJob(ctx, pipe, prefix, number)
-		}
-		gate = pipe.HGet(ctx, prefix+"meta", "gate")
-		return nil
-	})
-	if err != nil {
+	pipe, records := js.conn.Redis().Pipeline(), make([]catalog.JobCmd, len(entries))
+	for i, entry := range entries {
+		_, number := record.ParseFinished(entry)
+		records[i] = catalog.ReadJob(ctx, pipe, prefix, number)
+	}
+	gate := pipe.HGet(ctx, prefix+"meta", "gate")
+	if _, err := pipe.Exec(ctx); err != nil {
 		return 0, false, js.conn.Fault("read the finished jobs of "+q.Name, err)
 	}
 	hidesInput := q.Jobs.DropInput || strings.Contains(gate.Val(), "n") // the cached settings may be behind
@@ -176,12 +170,6 @@ func (js *Jobs) CopiesOutside(ctx context.Context, queue string) (database strin
 }
 
 // QueuesWithHistory returns the queues of the cached catalog whose history is in a database.
-func (js *Jobs) QueuesWithHistory(database string) (queues []broker.QueueSettings) {
-	known := js.dir.Now()
-	for _, name := range known.QueueNames() {
-		if e, _ := known.Queue(name); e.Settings.Jobs.History.Database == database {
-			queues = append(queues, e.Settings)
-		}
-	}
-	return queues
+func (js *Jobs) QueuesWithHistory(database string) []broker.QueueSettings {
+	return js.dir.Now().SettingsWith(func(q *broker.QueueSettings) bool { return q.Jobs.History.Database == database })
 }

@@ -18,17 +18,21 @@ func (js *Jobs) FindStatuses(ctx context.Context, queue string, ids []string) ([
 	return js.find(ctx, queue, ids, true)
 }
 
-func (js *Jobs) find(ctx context.Context, queue string, ids []string, isBrief bool) (jobs []broker.Job, err error) {
-	meta, err := js.metaOf(ctx, queue)
-	if err != nil {
+func (js *Jobs) find(ctx context.Context, queue string, ids []string, isBrief bool) ([]broker.Job, error) {
+	if _, err := js.metaOf(ctx, queue); err != nil {
 		return nil, err
 	}
-	for len(jobs) < len(ids) {
-		args := []any{js.conn.Now(), record.Flag(isBrief)}
-		for _, id := range ids[len(jobs):min(len(jobs)+jobsPerCall, len(ids))] {
-			args = append(args, record.Escape(id))
+	return js.readMany(ctx, "job_find", queue, record.Flag(isBrief), record.EscapeAll(ids), jobsPerCall)
+}
+
+// readMany offers a script up to perCall of the ids or uids in names, until it has described the job of each.
+func (js *Jobs) readMany(ctx context.Context, script, queue string, option any, names []string, perCall int) (jobs []broker.Job, err error) {
+	for len(jobs) < len(names) {
+		args := []any{js.conn.Now(), option}
+		for _, name := range names[len(jobs):min(len(jobs)+perCall, len(names))] {
+			args = append(args, name)
 		}
-		reply, err := js.conn.Repeat(ctx, "job_find", meta, args...)
+		reply, err := js.conn.Repeat(ctx, script, js.conn.Keys().Prefix(queue)+"meta", args...)
 		if err != nil {
 			return nil, js.conn.Fault("read the jobs of "+queue, err)
 		}

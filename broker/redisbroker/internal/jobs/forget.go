@@ -16,12 +16,8 @@ import (
 
 // Forget deletes those of the jobs with these uids that are in Redis and have finished. Hosts repeat it, so a job that is gone costs no script.
 func (js *Jobs) Forget(ctx context.Context, queue string, uids []string) error {
-	stored := make([]catalog.JobCmd, len(uids))
-	_, err := js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, uid := range uids {
-			stored[i] = catalog.ReadJob(ctx, pipe, js.conn.Keys().Prefix(queue), strconv.FormatInt(numberOf(uid), 10), layout.FieldUID)
-		}
-		return nil
+	stored, err := js.conn.PipeEach(ctx, uids, func(pipe redis.Pipeliner, uid string) catalog.JobCmd {
+		return catalog.ReadJob(ctx, pipe, js.conn.Keys().Prefix(queue), strconv.FormatInt(numberOf(uid), 10), layout.FieldUID)
 	})
 	if err != nil {
 		return js.conn.Fault("read the jobs of "+queue, err)
@@ -83,12 +79,9 @@ func (js *Jobs) finishedEntry(ctx context.Context, queue, uid string) (entry str
 	const pageSize = 500
 	key, wanted := js.conn.Keys().Prefix(queue)+layout.KeyFinished, strconv.FormatInt(numberOf(uid), 10)
 	for last := int64(-1); ; last -= pageSize {
-		var page *redis.StringSliceCmd
-		var count *redis.IntCmd
-		_, err := js.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			page, count = pipe.LRange(ctx, key, last-pageSize+1, last), pipe.LLen(ctx, key)
-			return nil
-		})
+		pipe := js.conn.Redis().Pipeline()
+		page, count := pipe.LRange(ctx, key, last-pageSize+1, last), pipe.LLen(ctx, key)
+		_, err := pipe.Exec(ctx)
 		entries := page.Val()
 		for i, entry := range entries {
 			if _, number := record.ParseFinished(entry); number == wanted {

@@ -8,6 +8,7 @@ import (
 
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
+	"parley/broker/redisbroker/internal/wake"
 )
 
 const (
@@ -98,10 +99,7 @@ func (p *poller) pollSome(prefix string, watches []*watch) int {
 	for i, stamp := range stamps {
 		if w := watches[i]; stamp == "" || stamp != w.stamp {
 			w.stamp = stamp
-			select {
-			case w.stale <- struct{}{}:
-			default:
-			}
+			wake.Signal(w.stale)
 		}
 	}
 	return len(stamps)

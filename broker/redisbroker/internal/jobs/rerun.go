@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/model"
@@ -21,21 +20,8 @@ const (
 )
 
 // read returns a job for each uid, which is zero if it is gone.
-func (js *Jobs) read(ctx context.Context, queue string, input int, uids ...string) (jobs []broker.Job, err error) {
-	for len(jobs) < len(uids) {
-		args := []any{js.conn.Now(), input}
-		for _, uid := range uids[len(jobs):] {
-			args = append(args, uid)
-		}
-		reply, err := js.conn.Repeat(ctx, "job_read", js.conn.Keys().Prefix(queue)+"meta", args...)
-		if err != nil {
-			return nil, js.conn.Fault("read the jobs of "+queue, err)
-		}
-		for _, described := range reply.([]any) {
-			jobs = append(jobs, decode(conn.ToStrings(described)))
-		}
-	}
-	return jobs, nil
+func (js *Jobs) read(ctx context.Context, queue string, input int, uids ...string) ([]broker.Job, error) {
+	return js.readMany(ctx, "job_read", queue, input, uids, len(uids))
 }
 
 // JobWithInput is Job with the body of its input.

@@ -66,8 +66,7 @@ func (s *scan) isDone() bool { return s.atEnd && len(s.unread) == 0 }
 // take removes the newest candidate.
 func (s *scan) take() candidate {
 	c := s.unread[0]
-	number, _, _ := strings.Cut(c.uid, "-")
-	s.unread, s.below, s.reached = s.unread[1:], uint64(record.Int(number)), c.created
+	s.unread, s.below, s.reached = s.unread[1:], uint64(numberOf(c.uid)), c.created
 	return c
 }
 
@@ -228,8 +227,7 @@ func matchesInput(c *candidate, search *model.JobSearch, page *model.JobPage) bo
 		page.NotKept++
 		return false
 	}
-	number, _, _ := strings.Cut(c.uid, "-")
-	input.SessionID, input.EnqueuedAt, input.SequenceNumber = c.id, c.created, record.Int(number)
+	input.SessionID, input.EnqueuedAt, input.SequenceNumber = c.id, c.created, numberOf(c.uid)
 	return search.Match(input)
 }
 

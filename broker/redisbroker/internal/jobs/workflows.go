@@ -60,18 +60,14 @@ func decodeMail(item string) model.JobMail {
 	return mail
 }
 
-func (js *Jobs) checkSignal(ctx context.Context, queue string, signal *broker.JobSignal) error {
-	e, err := js.dir.QueueEntry(ctx, queue)
-	if err != nil {
-		return err
-	}
-	return model.CheckSignal(*signal, e.Settings.MaxMessageSize)
-}
-
 // SignalJob implements model.Workflows. It finds the uid first, so that a repeated call cannot reach a later job with the same id.
 func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal broker.JobSignal) (broker.Job, error) {
 	signal.Key = cmp.Or(signal.Key, record.NewUID())
-	if err := js.checkSignal(ctx, queue, &signal); err != nil {
+	e, err := js.dir.QueueEntry(ctx, queue)
+	if err == nil {
+		err = model.CheckSignal(signal, e.Settings.MaxMessageSize)
+	}
+	if err != nil {
 		return broker.Job{}, err
 	}
 	job, err := js.Job(ctx, queue, id, uid)

@@ -116,7 +116,7 @@ func (b *Broker) Schedules(ctx context.Context) ([]broker.ScheduleInfo, error) {
 // ErrUnknownEntity. Removing a service ends its conversations: its messages are deleted, and the far sides get an Error -8470 (SV-3).
 func (b *Broker) Remove(ctx context.Context, r broker.Ref) error {
 	if r.Kind == broker.KindQueue {
-		return b.auditor.Deleting(ctx, r.Name, func() error { return b.definer.Remove(ctx, r) })
+		return b.DeletePlanned(ctx, broker.PurgePlan{Path: r.Name, Last: model.AnyNumber}, false)
 	}
 	return b.definer.Remove(ctx, r)
 }
@@ -124,7 +124,7 @@ func (b *Broker) Remove(ctx context.Context, r broker.Ref) error {
 // DeleteQueue removes a queue, its sub-queues and all their messages, and hosts that serve it do not recreate it. ErrInUse names the
 // definitions that refer to it. The event queue_deleted records who did it.
 func (b *Broker) DeleteQueue(ctx context.Context, name string) error {
-	return b.auditor.Deleting(ctx, name, func() error { return b.definer.DeleteQueue(ctx, name) })
+	return b.DeletePlanned(ctx, broker.PurgePlan{Path: name, Last: model.AnyNumber}, true)
 }
 
 // DeletePlanned is a conditional DeleteQueue. It returns ErrQueueInUse and changes nothing if messages arrived since PlanPurge, or if

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker/redisbroker/internal/catalog"
 )
 
@@ -37,11 +35,10 @@ func (df *Definer) beginCreating(ctx context.Context, queues []string) {
 	for _, q := range queues {
 		fields[q] = ""
 	}
-	_, _ = df.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		pipe.HSet(ctx, key, fields)
-		pipe.PExpire(ctx, key, creatingLife)
-		return nil
-	})
+	pipe := df.conn.Redis().Pipeline()
+	pipe.HSet(ctx, key, fields)
+	pipe.PExpire(ctx, key, creatingLife)
+	_, _ = pipe.Exec(ctx)
 }
 
 func (df *Definer) endCreating(ctx context.Context, queues []string) {

@@ -53,16 +53,11 @@ type storedConfig struct {
 }
 
 func (df *Definer) queueDrift(ctx context.Context, known *catalog.Known, names []string) ([]drift, error) {
-	stored := make([]storedConfig, len(names))
-	_, err := df.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, name := range names {
-			prefix := df.conn.Keys().Prefix(name)
-			stored[i] = storedConfig{
-				pipe.HGetAll(ctx, prefix+"meta"), pipe.HGetAll(ctx, prefix+"svc"), pipe.HGetAll(ctx, prefix+"pr"), pipe.HGetAll(ctx, prefix+"sdr"),
-				pipe.ZRange(ctx, prefix+"sd", 0, -1),
-			}
+	stored, err := df.conn.PipeEach(ctx, df.conn.Keys().Prefixes(names), func(pipe redis.Pipeliner, prefix string) storedConfig {
+		return storedConfig{
+			pipe.HGetAll(ctx, prefix+"meta"), pipe.HGetAll(ctx, prefix+"svc"), pipe.HGetAll(ctx, prefix+"pr"), pipe.HGetAll(ctx, prefix+"sdr"),
+			pipe.ZRange(ctx, prefix+"sd", 0, -1),
 		}
-		return nil
 	})
 	var found []drift
 	services := known.ServicesByQueue()

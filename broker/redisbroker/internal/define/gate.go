@@ -1,8 +1,6 @@
 package define
 
 import (
-	"strings"
-
 	"parley/broker"
 )
 
@@ -23,36 +21,25 @@ const (
 
 // Gate returns a queue's gate flags; actq is its meta field of that name. Most queues have none, so sends to them read no further settings.
 func Gate(q *broker.QueueSettings, actq string) string {
-	var g strings.Builder
-	if actq != "" {
-		g.WriteString(gateActivation)
+	var gate string
+	for _, g := range []struct {
+		flag  string
+		isSet bool
+	}{
+		{gateActivation, actq != ""},
+		{gateDuplicates, q.DetectDuplicates},
+		{gateQuota, q.MaxSize > 0},
+		{gateForwarding, q.ForwardTo != ""},
+		{gateSessions, q.ExpireSessions},
+		{gateRateLimit, q.RateLimit.Rate.Count > 0},
+		{gateFairness, q.Fairness.Key != ""},
+		{gateJobs, q.Jobs.On()},
+		{gateNoInput, q.Jobs.DropInput},
+		{gateHistory, q.Jobs.History.Database != ""},
+	} {
+		if g.isSet {
+			gate += g.flag
+		}
 	}
-	if q.DetectDuplicates {
-		g.WriteString(gateDuplicates)
-	}
-	if q.MaxSize > 0 {
-		g.WriteString(gateQuota)
-	}
-	if q.ForwardTo != "" {
-		g.WriteString(gateForwarding)
-	}
-	if q.ExpireSessions {
-		g.WriteString(gateSessions)
-	}
-	if q.RateLimit.Rate.Count > 0 {
-		g.WriteString(gateRateLimit)
-	}
-	if q.Fairness.Key != "" {
-		g.WriteString(gateFairness)
-	}
-	if q.Jobs.On() {
-		g.WriteString(gateJobs)
-	}
-	if q.Jobs.DropInput {
-		g.WriteString(gateNoInput)
-	}
-	if q.Jobs.History.Database != "" {
-		g.WriteString(gateHistory)
-	}
-	return g.String()
+	return gate
 }

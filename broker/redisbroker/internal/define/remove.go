@@ -44,23 +44,14 @@ func (df *Definer) Defined(ctx context.Context) (broker.Definitions, error) {
 	return df.dir.Now().Definitions(), nil
 }
 
-// Remove deletes one definition other than a queue (see DeleteQueue). It returns ErrInUse, naming the definitions that refer to it, or
+// Remove deletes one definition other than a queue (see DeletePlanned). It returns ErrInUse, naming the definitions that refer to it, or
 // ErrUnknownEntity. Removing a service ends its conversations: its messages are deleted, and the far sides get an Error -8470 (SV-3).
 func (df *Definer) Remove(ctx context.Context, r broker.Ref) error {
-	if r.Kind == broker.KindQueue {
-		return df.DeletePlanned(ctx, broker.PurgePlan{Path: r.Name, Last: model.AnyNumber}, false)
-	}
 	return df.remove(ctx, r, func(*plan) {})
 }
 
-// DeleteQueue removes a queue, its sub-queues and all their messages, and hosts that serve it do not recreate it. ErrInUse names the
-// definitions that refer to it. The event queue_deleted records who did it.
-func (df *Definer) DeleteQueue(ctx context.Context, name string) error {
-	return df.DeletePlanned(ctx, broker.PurgePlan{Path: name, Last: model.AnyNumber}, true)
-}
-
-// DeletePlanned is a conditional DeleteQueue. It returns ErrQueueInUse and changes nothing if messages arrived since PlanPurge, or if
-// a receiver holds messages and held is false.
+// DeletePlanned removes a queue, its sub-queues and all their messages. It returns ErrQueueInUse and changes nothing if messages arrived since
+// PlanPurge, or if a receiver holds messages and held is false.
 func (df *Definer) DeletePlanned(ctx context.Context, seen broker.PurgePlan, held bool) error {
 	seen.Path = broker.EntityName(seen.Path)
 	return df.remove(ctx, broker.Ref{Kind: broker.KindQueue, Name: seen.Path}, func(p *plan) {
@@ -96,15 +87,9 @@ func (df *Definer) remove(ctx context.Context, r broker.Ref, how func(*plan)) er
 // retire disables the queues to be removed, so that they accept no more messages, and saves their previous status in retired. Unless forced,
 // it fails if a queue received messages since the plan was made, or a receiver holds some.
 func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broker.QueueStatus) error {
-	for _, r := range p.gone {
-		if r.Kind != broker.KindQueue {
-			continue
-		}
+	for _, r := range p.goneOf(broker.KindQueue) {
 		q, err := rt.queues.Queue(ctx, r.Name)
-		if errors.Is(err, broker.ErrUnknownEntity) { // its keys are gone from Redis, and its entry is left
-			err = nil
-		}
-		if err != nil {
+		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) { // its keys may be gone from Redis, while its entry is left
 			return err
 		}
 		if err := rt.checkArchiveMoved(ctx, &q.QueueSettings); err != nil {
@@ -125,10 +110,8 @@ func (rt *Retirer) retire(ctx context.Context, p *plan, retired map[string]broke
 // narrowTokens precedes the change of the catalog, which frees the names for successors. A plugin whose first deploy is withdrawn keeps its tokens.
 func (rt *Retirer) narrowTokens(ctx context.Context, p *plan) error {
 	var queues, plugins []string
-	for _, r := range p.gone {
-		if r.Kind == broker.KindQueue {
-			queues = append(queues, r.Name)
-		}
+	for _, r := range p.goneOf(broker.KindQueue) {
+		queues = append(queues, r.Name)
 	}
 	if len(queues) == 0 || p.isForPlugins && !p.force {
 		return nil
@@ -141,8 +124,8 @@ func (rt *Retirer) narrowTokens(ctx context.Context, p *plan) error {
 
 // endWorkflowDialogs gives an Error to the services of the workflows that are about to be deleted with their queues.
 func (rt *Retirer) endWorkflowDialogs(ctx context.Context, p *plan) error {
-	for _, r := range p.gone {
-		if q, _ := p.was.Queue(r.Name); r.Kind != broker.KindQueue || !q.Settings.Jobs.On() {
+	for _, r := range p.goneOf(broker.KindQueue) {
+		if q, _ := p.was.Queue(r.Name); !q.Settings.Jobs.On() {
 			continue
 		}
 		if err := rt.endService(ctx, record.WorkflowService+r.Name, r.Name); err != nil {
@@ -173,10 +156,7 @@ func (rt *Retirer) checkArchiveMoved(ctx context.Context, q *broker.QueueSetting
 
 // weigh adds to the plan how many messages are deleted with each queue.
 func (rt *Retirer) weigh(ctx context.Context, p *plan) error {
-	for _, r := range p.gone {
-		if r.Kind != broker.KindQueue {
-			continue
-		}
+	for _, r := range p.goneOf(broker.KindQueue) {
 		q, err := rt.queues.Queue(ctx, r.Name)
 		if err != nil && !errors.Is(err, broker.ErrUnknownEntity) {
 			return err

@@ -13,7 +13,6 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/schedule"
-	"parley/internal/model"
 	"parley/internal/text/near"
 )
 
@@ -28,11 +27,6 @@ type Schedules struct {
 // NewSchedules returns a Schedules for the schedules in dir.
 func NewSchedules(conn *conn.Client, dir *catalog.Directory, promoter *promote.Promoter, registry *schedule.Registry) *Schedules {
 	return &Schedules{conn: conn, dir: dir, promoter: promoter, registry: registry}
-}
-
-// activated returns the recipients of a queue's queue_activation event, in the format of told.
-func (sc *Schedules) activated(known *catalog.Known, queue string) string {
-	return sc.told(known, model.EventQueueActivation, queue)
 }
 
 // told returns the queues to notify of a queue's event, prefixed with + if scripts can write to every queue directly.

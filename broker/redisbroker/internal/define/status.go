@@ -73,11 +73,8 @@ func (st *Status) eachWaitingSender(ctx context.Context, senders, targets []stri
 	for _, t := range targets {
 		reachable[t] = true
 	}
-	var prefixes []string
-	for _, q := range senders {
-		prefixes = append(prefixes, st.conn.Keys().Prefix(q))
-	}
-	for _, ofNode := range st.conn.ByNode(ctx, prefixes) {
+
+	for _, ofNode := range st.conn.ByNode(ctx, st.conn.Keys().Prefixes(senders)) {
 		for some := range slices.Chunk(ofNode, queuesPerPipeline) {
 			for i, awaited := range st.conn.CallMany(ctx, "txnow", some, st.conn.Now(), "") {
 				if awaited.Err != nil {

@@ -49,16 +49,8 @@ func (p *plan) checkTopics() error {
 // topicsLast orders sorted queue names with each topic after its subscriptions, because messages are routed by a topic's new rules as soon as it has their
 // version.
 func topicsLast(known *catalog.Known, names []string) []string {
-	slices.SortStableFunc(names, func(a, b string) int {
-		switch at, bt := known.Topics.Is(a), known.Topics.Is(b); {
-		case at == bt:
-			return 0
-		case at:
-			return 1
-		}
-		return -1
-	})
-	return names
+	topics := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !known.Topics.Is(name) })
+	return append(slices.DeleteFunc(names, known.Topics.Is), topics...)
 }
 
 // ofTopic returns the extra meta fields of a topic. It starts asleep, so that a message that has to wait there triggers a notification.

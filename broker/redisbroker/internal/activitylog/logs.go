@@ -2,6 +2,7 @@ package activitylog
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,18 +68,15 @@ func (s *Store) Append(ctx context.Context, name string, capBytes int64, entries
 
 // Sizes returns the bytes that each of the named activity logs costs.
 func (s *Store) Sizes(ctx context.Context, names []string) (map[string]int64, error) {
-	replies, err := s.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, name := range names {
-			pipe.HMGet(ctx, s.key(name)+":index", "")
-		}
-		return nil
+	replies, err := s.conn.PipeEach(ctx, names, func(pipe redis.Pipeliner, name string) *redis.SliceCmd {
+		return pipe.HMGet(ctx, s.key(name)+":index", "")
 	})
 	if err != nil {
 		return nil, s.conn.Fault("read the sizes of the activity logs", err)
 	}
 	sizes := make(map[string]int64, len(names))
 	for i, reply := range replies {
-		sizes[names[i]] = record.Int(conn.ToStrings(reply.(*redis.SliceCmd).Val())[0])
+		sizes[names[i]] = record.Int(conn.ToStrings(reply.Val())[0])
 	}
 	return sizes, nil
 }
@@ -129,17 +127,14 @@ func (s *Store) Find(ctx context.Context, name, key string) ([]model.ActivityEnt
 	if err != nil {
 		return nil, err
 	}
-	replies, err := s.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, id := range strings.Fields(conn.ToStrings(indexed)[0]) {
-			if millisecondsOf(id) >= oldest {
-				pipe.XRange(ctx, s.key(name), id, id)
-			}
-		}
-		return nil
+
+	ids := slices.DeleteFunc(strings.Fields(conn.ToStrings(indexed)[0]), func(id string) bool { return millisecondsOf(id) < oldest })
+	replies, err := s.conn.PipeEach(ctx, ids, func(pipe redis.Pipeliner, id string) *redis.XMessageSliceCmd {
+		return pipe.XRange(ctx, s.key(name), id, id)
 	})
 	var found []model.ActivityEntry
 	for _, reply := range replies {
-		for _, m := range reply.(*redis.XMessageSliceCmd).Val() {
+		for _, m := range reply.Val() {
 			found = append(found, entryOf(m))
 		}
 	}

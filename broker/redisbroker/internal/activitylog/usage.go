@@ -38,11 +38,8 @@ func (s *Store) Usage(ctx context.Context, on time.Time, plugin string, choose f
 	if err != nil || len(names) == 0 {
 		return nil, s.conn.Fault("read the plugins' usage", err)
 	}
-	fields := make([]string, len(names))
-	for i, name := range names {
-		fields[i] = record.Escape(name)
-	}
-	stored, err := s.conn.Redis().HMGet(ctx, key, fields...).Result()
+
+	stored, err := s.conn.Redis().HMGet(ctx, key, record.EscapeAll(names)...).Result()
 	for i, counts := range conn.ToStrings(stored) {
 		if counts == "" {
 			continue

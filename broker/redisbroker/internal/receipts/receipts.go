@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
@@ -51,14 +49,12 @@ func (rs *Receipts) AppliedAt(ctx context.Context, queue, source string, numbers
 
 // GroupIsCurrent implements model.Receipts. It needs no script: the lock is read last, and a reader that still has it has had it throughout.
 func (rs *Receipts) GroupIsCurrent(ctx context.Context, queue, reader, group, source string, numbers []int64) (holds, applied bool, err error) {
-	var lock *redis.StringCmd
-	commands, _ := rs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, n := range numbers {
-			pipe.ZScore(ctx, rs.appliedKey(queue, source), strconv.FormatInt(n, 10))
-		}
-		lock = pipe.HGet(ctx, rs.conn.Keys().Prefix(queue)+"lock", group)
-		return nil
-	})
+	pipe := rs.conn.Redis().Pipeline()
+	for _, n := range numbers {
+		pipe.ZScore(ctx, rs.appliedKey(queue, source), strconv.FormatInt(n, 10))
+	}
+	lock := pipe.HGet(ctx, rs.conn.Keys().Prefix(queue)+"lock", group)
+	commands, _ := pipe.Exec(ctx)
 	applied = true
 	for i, command := range commands {
 		if err := command.Err(); server.IsNil(err) {

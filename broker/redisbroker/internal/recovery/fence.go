@@ -133,7 +133,7 @@ func (f *Fences) Recovery(ctx context.Context, d *fence.Database) (model.Recover
 		return nil, err
 	}
 	known := f.dir.Now()
-	prefixes := f.prefixes(known.QueueNames())
+	prefixes := f.conn.Keys().Prefixes(known.QueueNames())
 	servers, err := f.servers(ctx, prefixes)
 	if err != nil {
 		return nil, err
@@ -170,11 +170,11 @@ func (f *Fences) claim(ctx context.Context, d *fence.Database, known *catalog.Kn
 			others = append(others, queue)
 		}
 	}
-	marks, err := f.mark(ctx, d, watch, change, f.prefixes(inScope))
+	marks, err := f.mark(ctx, d, watch, change, f.conn.Keys().Prefixes(inScope))
 	if err != nil {
 		return nil, err
 	}
-	ofOthers, err := f.mark(ctx, d, look, change, f.prefixes(others))
+	ofOthers, err := f.mark(ctx, d, look, change, f.conn.Keys().Prefixes(others))
 	maps.Copy(marks, ofOthers)
 	return marks, err
 }
@@ -190,14 +190,6 @@ func changeSince(before, now map[string]string) string {
 		}
 	}
 	return ""
-}
-
-func (f *Fences) prefixes(queues []string) []string {
-	prefixes := make([]string, len(queues))
-	for i, queue := range queues {
-		prefixes[i] = f.conn.Keys().Prefix(queue)
-	}
-	return prefixes
 }
 
 // servers returns, by prefix, a name that changes when its node restarts or fails over: the replication id, or else that of a connection.

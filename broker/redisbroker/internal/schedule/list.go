@@ -48,15 +48,14 @@ func (r *Registry) Existing(ctx context.Context, names []string) (existing []str
 func (r *Registry) NamesOn(ctx context.Context, queues []string, after string, limit int) (names []string, err error) {
 	const queuesPerRead = 50
 	for some := range slices.Chunk(queues, queuesPerRead) {
-		pipe, pages := r.conn.Redis().Pipeline(), make([]*redis.StringSliceCmd, len(some))
-		for i, queue := range some {
+		pages, err := r.conn.PipeEach(ctx, some, func(pipe redis.Pipeliner, queue string) *redis.StringSliceCmd {
 			stop := "(" + queue + "\v" // the byte after the separator
 			if len(names) == limit {
 				stop = "(" + queue + "\n" + names[limit-1]
 			}
-			pages[i] = pipe.ZRangeArgs(ctx, redis.ZRangeArgs{Key: r.key("schedules:by_queue"), ByLex: true, Start: "(" + queue + "\n" + after, Stop: stop, Count: int64(limit)})
-		}
-		if _, err := pipe.Exec(ctx); err != nil {
+			return pipe.ZRangeArgs(ctx, redis.ZRangeArgs{Key: r.key("schedules:by_queue"), ByLex: true, Start: "(" + queue + "\n" + after, Stop: stop, Count: int64(limit)})
+		})
+		if err != nil {
 			return nil, r.conn.Fault("list the schedules", err)
 		}
 		for _, page := range pages {

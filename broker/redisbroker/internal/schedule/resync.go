@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -36,9 +37,7 @@ func (r *Registry) Mismatches(ctx context.Context, queues []string) ([]Mismatch,
 func (r *Registry) compare(ctx context.Context, queues []string) (found []Mismatch, failed error) {
 	for page := range slices.Chunk(queues, conn.MaxArguments) {
 		more, err := r.comparePage(ctx, page)
-		if found = append(found, more...); failed == nil {
-			failed = err
-		}
+		found, failed = append(found, more...), cmp.Or(failed, err)
 	}
 	return found, failed
 }
@@ -97,14 +96,10 @@ func (r *Registry) Resync(ctx context.Context, queue string) error {
 // resyncSome completes those of the names whose copy in the queue is missing, outdated or should not be there.
 func (r *Registry) resyncSome(ctx context.Context, queue string, names []string) error {
 	entries, err := r.readAll(ctx, names)
-	if err != nil || len(names) == 0 {
+	if err != nil {
 		return err
 	}
-	fields := make([]string, len(names))
-	for i, name := range names {
-		fields[i] = record.Escape(name)
-	}
-	copies, err := r.conn.HashFields(ctx, r.conn.Keys().Prefix(queue)+"rsdr", fields)
+	copies, err := r.conn.HashFields(ctx, r.conn.Keys().Prefix(queue)+"rsdr", record.EscapeAll(names))
 	if err != nil {
 		return r.conn.Fault("read the schedules", err)
 	}

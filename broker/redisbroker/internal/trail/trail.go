@@ -133,12 +133,9 @@ func (t *Trail) Steps(ctx context.Context, since time.Time, yield func(*broker.S
 	if err != nil {
 		return err
 	}
-	there := make([]*redis.IntCmd, len(queues))
-	_, err = t.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, queue := range queues {
-			there[i] = pipe.Exists(ctx, t.key(queue), t.failuresKey(queue))
-		}
-		return nil
+
+	there, err := t.conn.PipeEach(ctx, queues, func(pipe redis.Pipeliner, queue string) *redis.IntCmd {
+		return pipe.Exists(ctx, t.key(queue), t.failuresKey(queue))
 	})
 	if err != nil {
 		return t.conn.Fault("look for what happened to messages", err)

@@ -10,7 +10,7 @@ import (
 // steps and fetches no bodies. Its memory use grows with the messages waiting behind locks, not with all stored messages. A
 // namespace without queues is ErrUnknownEntity, as is a queue that does not exist.
 func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	rep, err := b.auditor.Audit(ctx, queues...)
+	rep, err := b.auditor.Audit(ctx, queues, false)
 	if err != nil {
 		return rep, err
 	}
@@ -23,7 +23,7 @@ func (b *Broker) Audit(ctx context.Context, queues ...string) (broker.AuditRepor
 // that it changed. Missing messages stay lost; the others become deliverable in order, and the counters are corrected. The
 // report's Differences are those that remain.
 func (b *Broker) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	rep, err := b.auditor.Repair(ctx, queues...)
+	rep, err := b.auditor.Audit(ctx, queues, true)
 	if err != nil {
 		return rep, err
 	}

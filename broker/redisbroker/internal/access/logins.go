@@ -64,7 +64,7 @@ func (l Logins) Of(ctx context.Context, person string) ([]model.AccessToken, err
 // All returns the unexpired sessions of everybody.
 func (l Logins) All(ctx context.Context) ([]model.AccessToken, error) {
 	c := l.tokens.conn
-	byPerson, err := c.ScanHash(ctx, c.Keys().Key("logins"), 100)
+	byPerson, err := c.ScanHash(ctx, c.Keys().Key("logins"), "", 100)
 	if err != nil {
 		return nil, c.Fault("read logins", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 	"parley/internal/system/sleep"
 )
 
@@ -37,23 +38,9 @@ const (
 	repairRounds = 20
 )
 
-// Audit compares every queue (or only those named), sub-queues included. It is safe while hosts run: it reads in bounded
-// steps and fetches no bodies. Its memory use grows with the messages waiting behind locks, not with all stored messages. A
-// namespace without queues is ErrUnknownEntity, as is a queue that does not exist.
-// It reads a queue in bounded steps, and reports a difference only if it sees it twice while the
-// queue's change counter stays the same.
-func (au *Auditor) Audit(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	return au.auditAll(ctx, queues, false)
-}
-
-// Repair audits like Audit and fixes the differences, unless the queue changes meanwhile. It emits an event for each queue
-// that it changed. Missing messages stay lost; the others become deliverable in order, and the counters are corrected. The
-// report's Differences are those that remain.
-func (au *Auditor) Repair(ctx context.Context, queues ...string) (broker.AuditReport, error) {
-	return au.auditAll(ctx, queues, true)
-}
-
-func (au *Auditor) auditAll(ctx context.Context, queues []string, repair bool) (broker.AuditReport, error) {
+// Audit is the part of redisbroker.Broker.Audit, and with repair of Broker.Repair, that is about messages. It reads a queue in bounded steps,
+// and reports a difference only if it sees it twice while the queue's change counter stays the same.
+func (au *Auditor) Audit(ctx context.Context, queues []string, repair bool) (broker.AuditReport, error) {
 	a := &auditor{auditor: au, conversations: map[uint64]struct{}{}}
 	prefix := au.conn.Keys().Queues()
 	if len(queues) == 1 {
@@ -127,15 +114,14 @@ func (a *auditor) entity(ctx context.Context, path, prefix string, rounds int) e
 		if err != nil {
 			return err
 		}
-		if !settled || len(l.found) == 0 || round >= rounds {
-			a.count(path, l, settled)
-			return nil
+
+		n := 0
+		if settled && round < rounds {
+			if n, err = a.auditor.mend(ctx, prefix, l); err != nil {
+				return err
+			}
 		}
-		n, err := a.auditor.mend(ctx, prefix, l)
-		if err != nil {
-			return err
-		}
-		if n == 0 { // none of the findings can be fixed automatically
+		if n == 0 { // also if there is no finding, or none that can be fixed automatically
 			a.count(path, l, settled)
 			return nil
 		}
@@ -227,7 +213,7 @@ func (au *Auditor) look(ctx context.Context, path, prefix string, names *keyName
 		l.found = c.nothing()
 		return l, nil
 	}
-	p := au.store.newPlacer(r, c.row)
+	p := au.store.newPlacer(r, func(m *model.StoredMessage, _ rowOrder) { c.rules.Row(m) })
 	p.moved = func(chg string) bool {
 		l.moved = l.moved || chg != l.chg
 		return l.moved
@@ -243,7 +229,8 @@ func (au *Auditor) look(ctx context.Context, path, prefix string, names *keyName
 		return nil, au.conn.Fault("audit", err)
 	}
 	if l.moved = l.moved || chg != l.chg; !l.moved {
-		l.found, l.messages = c.end(p), c.messages
+		l.messages = c.rules.Messages()
+		l.found = c.end(p)
 	}
 	return l, nil
 }

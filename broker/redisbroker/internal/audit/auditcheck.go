@@ -93,14 +93,12 @@ func findingOf(d invariant.Difference) finding {
 
 // check feeds an entity's stored state to the invariant checker.
 type check struct {
-	r        *raw
-	rules    *invariant.Checker
-	messages int64
-	dead     map[int64]bool // sequence numbers that park groups → whether that dead letter exists
-	noBody   []string       // scheduled numbers without a message
-	orphans  []string       // scheduled messages without a due time
-	index    int64          // entries in ix, a sub-queue's index by sequence number
-	indexed  bool
+	r       *raw
+	rules   *invariant.Checker
+	dead    map[int64]bool // sequence numbers that park groups → whether that dead letter exists
+	noBody  []string       // scheduled numbers without a message
+	orphans []string       // scheduled messages without a due time
+	index   *int64         // entries in ix, a sub-queue's index by sequence number; nil for a queue
 }
 
 func newCheck(path string, r *raw) *check {
@@ -117,11 +115,6 @@ func (c *check) nothing() []finding {
 	return c.findings(invariant.Rest{Groups: func(func(invariant.Group) bool) {}})
 }
 
-func (c *check) row(m *model.StoredMessage, _ rowOrder) {
-	c.rules.Row(m)
-	c.messages = c.rules.Messages()
-}
-
 // end passes the remaining state to the checker and returns all findings.
 func (c *check) end(p *placer) []finding {
 	c.missing(p)
@@ -133,10 +126,7 @@ func (c *check) end(p *placer) []finding {
 		{Name: "parked", Of: "groups that are held up", Got: c.meta("parked"), Want: int64(len(c.r.pk))},
 		{Name: "bytes", Of: "size of the messages", Got: c.meta("bytes"), Want: int64(p.size)},
 	}}
-	rest.Expiring = c.r.expiring
-	if c.indexed {
-		rest.Index = &c.index
-	}
+	rest.Expiring, rest.Index = c.r.expiring, c.index
 	return c.findings(rest)
 }
 
@@ -217,54 +207,44 @@ func (au *Auditor) lookAround(ctx context.Context, c *check) error {
 	for _, v := range c.r.pk {
 		numbers = append(numbers, record.ParkedBy(v)...)
 	}
-	for some := range slices.Chunk(numbers, lookFields) {
-		there := make([]*redis.IntCmd, len(some))
-		_, err := au.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, n := range some {
-				at := strconv.FormatInt(n, 10)
-				there[i] = pipe.ZCount(ctx, c.r.prefix+"d:ix", at, at)
-			}
-			return nil
-		})
-		if err != nil {
-			return au.conn.Fault("audit", err)
-		}
-		for i, n := range some {
-			c.dead[n] = there[i].Val() > 0
-		}
+	there, err := au.store.lookUp(ctx, "audit", numbers, func(pipe redis.Pipeliner, n int64) *redis.IntCmd {
+		at := strconv.FormatInt(n, 10)
+		return pipe.ZCount(ctx, c.r.prefix+"d:ix", at, at)
+	})
+	if err != nil {
+		return err
 	}
+	for i, n := range numbers {
+		c.dead[n] = there[i].Val() > 0
+	}
+
 	if c.r.meta["kind"] == "d" || c.r.meta["kind"] == "t" {
 		n, err := au.conn.Redis().ZCard(ctx, c.r.prefix+"ix").Result()
 		if err != nil {
 			return au.conn.Fault("audit", err)
 		}
-		c.index, c.indexed = n, true
+		c.index = &n
 	}
 	return nil
 }
 
 // lookScheduled matches the due times of scheduled messages against the messages, without fetching bodies.
 func (au *Auditor) lookScheduled(ctx context.Context, c *check) error {
+	there, err := au.store.lookUp(ctx, "audit", c.r.sch, func(pipe redis.Pipeliner, z redis.Z) *redis.BoolCmd {
+		return pipe.HExists(ctx, c.r.prefix+"schm", z.Member.(string))
+	})
+	if err != nil {
+		return err
+	}
 	known := make(map[string]bool, len(c.r.sch))
-	for some := range slices.Chunk(c.r.sch, lookFields) {
-		there := make([]*redis.BoolCmd, len(some))
-		_, err := au.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, z := range some {
-				there[i] = pipe.HExists(ctx, c.r.prefix+"schm", z.Member.(string))
-			}
-			return nil
-		})
-		if err != nil {
-			return au.conn.Fault("audit", err)
-		}
-		for i, z := range some {
-			n := z.Member.(string)
-			known[n] = true
-			if !there[i].Val() {
-				c.noBody = append(c.noBody, n)
-			}
+	for i, z := range c.r.sch {
+		n := z.Member.(string)
+		known[n] = true
+		if !there[i].Val() {
+			c.noBody = append(c.noBody, n)
 		}
 	}
+
 	stored, err := au.conn.Redis().HLen(ctx, c.r.prefix+"schm").Result()
 	if err != nil || stored == int64(len(known)-len(c.noBody)) {
 		return au.conn.Fault("audit", err)

@@ -65,17 +65,14 @@ func (au *Auditor) awaitFences(ctx context.Context, children []child) error {
 
 // notAwaited returns the children whose parent is gone or has no open children, unless a cancel may be on its way from there.
 func (au *Auditor) notAwaited(ctx context.Context, queue string, children []child) (suspects []child, err error) {
-	if len(children) == 0 {
-		return nil, nil
-	}
-	pipe := au.conn.Redis().Pipeline()
-	numbers := make([]*redis.SliceCmd, len(children))
-	for i, c := range children {
-		numbers[i] = pipe.HMGet(ctx, au.conn.Keys().Prefix(c.parentQueue)+layout.KeyIDs, record.Escape(c.parentID))
-	}
-	if _, err := pipe.Exec(ctx); err != nil {
+	numbers, err := au.conn.PipeEach(ctx, children, func(pipe redis.Pipeliner, c child) *redis.SliceCmd {
+		return pipe.HMGet(ctx, au.conn.Keys().Prefix(c.parentQueue)+layout.KeyIDs, record.Escape(c.parentID))
+	})
+	if err != nil {
 		return nil, err
 	}
+
+	pipe := au.conn.Redis().Pipeline()
 	parents, inTransit := make([]catalog.JobCmd, len(children)), make([]*redis.IntCmd, len(children))
 	for i, c := range children {
 		prefix := au.conn.Keys().Prefix(c.parentQueue)

@@ -15,15 +15,7 @@ import (
 // block other clients.
 // Its memory use grows with the number of sessions.
 func (st *Store) Sessions(ctx context.Context, queue string) ([]model.SessionInfo, error) {
-	if _, err := st.dir.QueueEntry(ctx, queue); err != nil {
-		return nil, err
-	}
-	p := st.conn.Keys().Prefix(queue)
-	names, err := st.scanNames(ctx, p)
-	if err != nil {
-		return nil, err
-	}
-	r, err := st.readRaw(ctx, p, names[p])
+	r, names, err := st.readQueue(ctx, queue)
 	if err != nil {
 		return nil, err
 	}
@@ -34,16 +26,16 @@ func (st *Store) Sessions(ctx context.Context, queue string) ([]model.SessionInf
 		}
 		return all[id]
 	}
-	err = st.place(ctx, r, func(m *model.StoredMessage, _ rowOrder) {
+	p := st.newPlacer(r, func(m *model.StoredMessage, _ rowOrder) {
 		if m.SessionID != "" {
 			countIn(session(m.SessionID), m)
 		}
 	})
-	if err != nil {
+	if err := p.walk(ctx); err != nil {
 		return nil, err
 	}
-	if names[p] != nil {
-		err = st.countStates(ctx, p, names[p].states, session)
+	if names != nil {
+		err = st.countStates(ctx, r.prefix, names.states, session)
 	}
 	out := make([]model.SessionInfo, 0, len(all))
 	for _, id := range slices.Sorted(maps.Keys(all)) {
@@ -74,21 +66,12 @@ func countIn(s *model.SessionInfo, m *model.StoredMessage) {
 // countStates counts the state keys of each session. groups also includes conversation groups, which it skips.
 func (st *Store) countStates(ctx context.Context, p string, groups []string, session func(id string) *model.SessionInfo) error {
 	groups = slices.DeleteFunc(groups, record.IsDialogGroup)
-	for some := range slices.Chunk(groups, lookFields) {
-		keys := make([]*redis.IntCmd, len(some))
-		_, err := st.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, g := range some {
-				keys[i] = pipe.HLen(ctx, p+"st:"+g)
-			}
-			return nil
-		})
-		if err != nil {
-			return st.conn.Fault("look at the states of sessions", err)
-		}
-		for i, g := range some {
-			id, _ := record.SplitGroup(g)
-			session(id).StateKeys = int(keys[i].Val())
-		}
+	keys, err := st.lookUp(ctx, "look at the states of sessions", groups, func(pipe redis.Pipeliner, g string) *redis.IntCmd {
+		return pipe.HLen(ctx, p+"st:"+g)
+	})
+	for i, count := range keys {
+		id, _ := record.SplitGroup(groups[i])
+		session(id).StateKeys = int(count.Val())
 	}
-	return nil
+	return err
 }

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"slices"
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
@@ -19,7 +20,6 @@ const (
 // lookedAt is one stream entry as the chunk script reports it.
 type lookedAt struct {
 	id     string
-	fields int
 	head   string // the name of its first field
 	size   int    // bytes of that field's value
 	from   string // of a transmission entry: the conversation it leaves
@@ -63,44 +63,41 @@ func (st *Store) lookStream(ctx context.Context, prefix, name string, moved func
 }
 
 func lookedEntry(a []string) lookedAt {
-	e := lookedAt{id: a[0], head: a[2], from: a[4], kind: a[5], rest: a[6]}
-	e.fields, _ = strconv.Atoi(a[1])
-	e.size, _ = strconv.Atoi(a[3])
-	return e
+	return lookedAt{id: a[0], head: a[2], size: int(record.Int(a[3])), from: a[4], kind: a[5], rest: a[6]}
 }
 
 // hashOf reads a hash, some fields at a time.
 func (st *Store) hashOf(ctx context.Context, key string) (map[string]string, error) {
-	fields, err := st.conn.ScanHash(ctx, key, lookFields)
+	fields, err := st.conn.ScanHash(ctx, key, "", lookFields)
 	return fields, st.conn.Fault("read "+key, err)
 }
 
-// sortedSet reads a sorted set, some members at a time.
-func (st *Store) sortedSet(ctx context.Context, key string) ([]redis.Z, error) {
-	var out []redis.Z
+// rangeReply is the reply to LRANGE or ZRANGE.
+type rangeReply[T any] interface{ Result() ([]T, error) }
+
+// readAll reads a list or a sorted set, some elements at a time.
+func (st *Store) readAll[T any, Reply rangeReply[T]](ctx context.Context, read func(context.Context, string, int64, int64) Reply, key string) ([]T, error) {
+	var out []T
 	for {
-		z, err := st.conn.Redis().ZRangeWithScores(ctx, key, int64(len(out)), int64(len(out)+lookFields-1)).Result()
+		page, err := read(ctx, key, int64(len(out)), int64(len(out)+lookFields-1)).Result()
 		if err != nil {
 			return nil, st.conn.Fault("read "+key, err)
 		}
-		out = append(out, z...)
-		if len(z) < lookFields {
+		out = append(out, page...)
+		if len(page) < lookFields {
 			return out, nil
 		}
 	}
 }
 
-// listOf reads a list, some elements at a time.
-func (st *Store) listOf(ctx context.Context, key string) ([]string, error) {
-	var out []string
-	for {
-		v, err := st.conn.Redis().LRange(ctx, key, int64(len(out)), int64(len(out)+lookFields-1)).Result()
+// lookUp is conn.Client.PipeEach for some items at a time. After an error it returns the replies of the earlier round trips.
+func (st *Store) lookUp[Item, Reply any](ctx context.Context, op string, items []Item, add func(redis.Pipeliner, Item) Reply) (all []Reply, _ error) {
+	for some := range slices.Chunk(items, lookFields) {
+		replies, err := st.conn.PipeEach(ctx, some, add)
 		if err != nil {
-			return nil, st.conn.Fault("read "+key, err)
+			return all, st.conn.Fault(op, err)
 		}
-		out = append(out, v...)
-		if len(v) < lookFields {
-			return out, nil
-		}
+		all = append(all, replies...)
 	}
+	return all, nil
 }

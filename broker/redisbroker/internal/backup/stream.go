@@ -210,11 +210,5 @@ func fieldOf(reply any, name string) string {
 	if fields, ok := reply.(map[any]any); ok {
 		return fmt.Sprint(fields[name])
 	}
-	pairs := conn.ToStrings(reply)
-	for i := 0; i+1 < len(pairs); i += 2 {
-		if pairs[i] == name {
-			return pairs[i+1]
-		}
-	}
-	return ""
+	return conn.ToMap(conn.ToStrings(reply))[name]
 }

@@ -51,16 +51,14 @@ func (ds *Deployments) Deployments(ctx context.Context) ([]model.Deployment, err
 
 // Deployment implements model.Deployments.
 func (ds *Deployments) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
-	replies, err := ds.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		pipe.HMGet(ctx, ds.conn.Keys().Key(templatePlugins), record.Escape(plugin))
-		pipe.HMGet(ctx, ds.conn.Keys().Key("plugins"), record.Escape(plugin))
-		return nil
+	replies, err := ds.conn.PipeEach(ctx, []string{templatePlugins, "plugins"}, func(pipe redis.Pipeliner, hash string) *redis.SliceCmd {
+		return pipe.HMGet(ctx, ds.conn.Keys().Key(hash), record.Escape(plugin))
 	})
 	if err != nil {
 		return model.Deployment{}, ds.conn.Fault("read the deployment of "+plugin, err)
 	}
 	for _, reply := range replies {
-		if text, found := reply.(*redis.SliceCmd).Val()[0].(string); found {
+		if text, found := reply.Val()[0].(string); found {
 			return decode(plugin, text)
 		}
 	}
@@ -71,11 +69,7 @@ func (ds *Deployments) Deployment(ctx context.Context, plugin string) (model.Dep
 func (ds *Deployments) OfTemplates(ctx context.Context, names []string) (all []model.Deployment, err error) {
 	const namesPerRead = 100
 	for names := range slices.Chunk(names, namesPerRead) {
-		fields := make([]string, len(names))
-		for i, name := range names {
-			fields[i] = record.Escape(name)
-		}
-		stored, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Key(templatePlugins), fields...).Result()
+		stored, err := ds.conn.Redis().HMGet(ctx, ds.conn.Keys().Key(templatePlugins), record.EscapeAll(names)...).Result()
 		if err != nil {
 			return nil, ds.conn.Fault("list deployments", err)
 		}
@@ -302,13 +296,10 @@ const recentMark = "@"
 // fingerprints returns a string that changes with its deployment for each plugin of a config file, and for the last changed ones of templates,
 // but for the newest few.
 func (ds *Deployments) fingerprints(ctx context.Context, withoutNewest int64) (map[string]string, error) {
-	var records *redis.MapStringStringCmd
-	var changed *redis.ZSliceCmd
-	_, err := ds.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		records, changed = pipe.HGetAll(ctx, ds.conn.Keys().Key("plugins")), pipe.ZRangeWithScores(ctx, ds.conn.Keys().Key(templatePlugins+":changed"), 0, -1-withoutNewest)
-		return nil
-	})
-	if err != nil {
+	pipe := ds.conn.Redis().Pipeline()
+	records := pipe.HGetAll(ctx, ds.conn.Keys().Key("plugins"))
+	changed := pipe.ZRangeWithScores(ctx, ds.conn.Keys().Key(templatePlugins+":changed"), 0, -1-withoutNewest)
+	if _, err := pipe.Exec(ctx); err != nil {
 		return nil, err
 	}
 	all := records.Val()

@@ -42,25 +42,13 @@ func (ds *Deployments) HoldVersion(ctx context.Context, version model.HeldVersio
 
 func (ds *Deployments) changeHold(ctx context.Context, digest, queue, action, value string) (any, error) {
 	answer, err := ds.conn.Repeat(ctx, "module_hold", ds.conn.Keys().Key("version"), ds.conn.Now(), digest, record.Escape(queue), action, value)
-	if err != nil {
-		return nil, ds.conn.Fault(action+" a version for the workflows of "+queue, err)
-	}
-	return answer, nil
+	return answer, ds.conn.Fault(action+" a version for the workflows of "+queue, err)
 }
 
 // scanHash returns the fields of one of the namespace's hashes that match a pattern.
 func (ds *Deployments) scanHash(ctx context.Context, name, pattern string) (map[string]string, error) {
 	const fieldsPerCall = 1000
-	found := map[string]string{}
-	for cursor := uint64(0); ; {
-		pairs, next, err := ds.conn.Redis().HScan(ctx, ds.conn.Keys().Key(name), cursor, pattern, fieldsPerCall).Result()
-		for pair := range slices.Chunk(pairs, 2) {
-			found[pair[0]] = pair[1]
-		}
-		if cursor = next; err != nil || cursor == 0 {
-			return found, err
-		}
-	}
+	return ds.conn.ScanHash(ctx, ds.conn.Keys().Key(name), pattern, fieldsPerCall)
 }
 
 // holds returns those of a template's plugin, whose name has no special character, or all for *.
@@ -89,11 +77,10 @@ func (ds *Deployments) holds(ctx context.Context, plugin string) ([]hold, error)
 }
 
 func (ds *Deployments) countJobs(ctx context.Context, holds []hold) error {
-	pipe, counts := ds.conn.Redis().Pipeline(), make([]*redis.SliceCmd, len(holds))
-	for i, h := range holds {
-		counts[i] = pipe.HMGet(ctx, ds.conn.Keys().Prefix(h.Queue)+layout.KeyPins, h.Digest)
-	}
-	if _, err := pipe.Exec(ctx); err != nil {
+	counts, err := ds.conn.PipeEach(ctx, holds, func(pipe redis.Pipeliner, h hold) *redis.SliceCmd {
+		return pipe.HMGet(ctx, ds.conn.Keys().Prefix(h.Queue)+layout.KeyPins, h.Digest)
+	})
+	if err != nil {
 		return ds.conn.Fault("count the workflows of held versions", err)
 	}
 	for i := range holds {

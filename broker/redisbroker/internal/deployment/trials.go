@@ -12,22 +12,36 @@ import (
 	"parley/internal/model"
 )
 
-// Field names of a trial's counts. The count for a field in which a shadow differed has the prefix differs, and its example the prefix seen.
-const (
-	canaryUnits, canaryFailed   = "canary", "canary_failed"
-	currentUnits, currentFailed = "current", "current_failed"
-	compared, different         = "compared", "different"
-	canaryWaiting               = "canary_waiting"
-	stoppedService              = "stopped_service"
-	leftOut                     = "left_out"
-	differs, seen               = "differs:", "seen:"
+// Further fields of a trial. The count for a field in which a shadow differed has the prefix differs, and its example the prefix seen.
+const stoppedService, differs, seen = "stopped_service", "differs:", "seen:"
 
-	canaryPairs, currentPairs          = "canary_failed_pairs", "current_failed_pairs"
-	canaryAlong, currentAlong          = "canary_failed_along", "current_failed_along"
-	canaryDiscarded                    = "canary_discarded"
-	canaryRequests, canaryUnanswered   = "canary_requests", "canary_unanswered"
-	currentRequests, currentUnanswered = "current_requests", "current_unanswered"
-)
+// counter is one count of a trial, and the name of its field.
+type counter struct {
+	name  string
+	value *int64
+}
+
+func countersOf(t *model.Trial) []counter {
+	return []counter{
+		{"canary", &t.Canary.Units},
+		{"canary_failed", &t.Canary.Failed},
+		{"current", &t.Current.Units},
+		{"current_failed", &t.Current.Failed},
+		{"canary_failed_pairs", &t.Canary.FailedPairs},
+		{"current_failed_pairs", &t.Current.FailedPairs},
+		{"canary_failed_along", &t.Canary.FailedAlong},
+		{"current_failed_along", &t.Current.FailedAlong},
+		{"canary_discarded", &t.Canary.Discarded},
+		{"canary_waiting", &t.Waiting},
+		{"canary_requests", &t.CanaryRequests.Units},
+		{"canary_unanswered", &t.CanaryRequests.Failed},
+		{"current_requests", &t.CurrentRequests.Units},
+		{"current_unanswered", &t.CurrentRequests.Failed},
+		{"compared", &t.Compared},
+		{"different", &t.Different},
+		{"left_out", &t.LeftOut},
+	}
+}
 
 // CountTrial implements model.Deployments.
 func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int64, own model.TrialReport) (model.Trial, []uint16, error) {
@@ -56,11 +70,7 @@ func (ds *Deployments) CountTrial(ctx context.Context, plugin string, trial int6
 		}
 		parts = append(parts, uint16(part))
 	}
-	stored := make(map[string]string, len(answer)/2)
-	for i := 1; i+1 < len(answer); i += 2 {
-		stored[answer[i]] = answer[i+1]
-	}
-	return trialOf(stored), parts, nil
+	return trialOf(conn.ToMap(answer[1:])), parts, nil
 }
 
 // Trial implements model.Deployments.
@@ -82,23 +92,9 @@ func countsOf(t *model.Trial) (counts []any) {
 			counts = append(counts, name, n)
 		}
 	}
-	add(canaryUnits, t.Canary.Units)
-	add(canaryFailed, t.Canary.Failed)
-	add(currentUnits, t.Current.Units)
-	add(currentFailed, t.Current.Failed)
-	add(canaryPairs, t.Canary.FailedPairs)
-	add(currentPairs, t.Current.FailedPairs)
-	add(canaryAlong, t.Canary.FailedAlong)
-	add(currentAlong, t.Current.FailedAlong)
-	add(canaryDiscarded, t.Canary.Discarded)
-	add(canaryWaiting, t.Waiting)
-	add(canaryRequests, t.CanaryRequests.Units)
-	add(canaryUnanswered, t.CanaryRequests.Failed)
-	add(currentRequests, t.CurrentRequests.Units)
-	add(currentUnanswered, t.CurrentRequests.Failed)
-	add(compared, t.Compared)
-	add(different, t.Different)
-	add(leftOut, t.LeftOut)
+	for _, c := range countersOf(t) {
+		add(c.name, *c.value)
+	}
 	if t.StoppedService != "" {
 		counts = append(counts, "="+stoppedService, t.StoppedService)
 	}
@@ -111,26 +107,17 @@ func countsOf(t *model.Trial) (counts []any) {
 
 // trialOf reads what the script has stored.
 func trialOf(stored map[string]string) model.Trial {
-	number := func(name string) int64 {
-		n, _ := strconv.ParseInt(stored[name], 10, 64)
-		return max(n, 0) // a host may take back a job's count before another has reported it
-	}
-	t := model.Trial{
-		Canary:   model.Tally{Units: number(canaryUnits), Failed: number(canaryFailed), FailedPairs: number(canaryPairs), FailedAlong: number(canaryAlong), Discarded: number(canaryDiscarded)},
-		Current:  model.Tally{Units: number(currentUnits), Failed: number(currentFailed), FailedPairs: number(currentPairs), FailedAlong: number(currentAlong)},
-		Waiting:  number(canaryWaiting),
-		Compared: number(compared), Different: number(different), LeftOut: number(leftOut),
-		Differences: map[string]model.FieldDifference{},
+	// A host may take back a job's count before another has reported it.
+	number := func(name string) int64 { return max(record.Int(stored[name]), 0) }
 
-		CanaryRequests:  model.Tally{Units: number(canaryRequests), Failed: number(canaryUnanswered)},
-		CurrentRequests: model.Tally{Units: number(currentRequests), Failed: number(currentUnanswered)},
-		StoppedService:  stored[stoppedService],
+	t := model.Trial{Differences: map[string]model.FieldDifference{}, StoppedService: stored[stoppedService]}
+	for _, c := range countersOf(&t) {
+		*c.value = number(c.name)
 	}
 	for name := range stored {
 		if field, ok := strings.CutPrefix(name, differs); ok {
 			at, queue, _ := strings.Cut(stored[seen+field], " ")
-			n, _ := strconv.ParseInt(at, 10, 64)
-			t.Differences[field] = model.FieldDifference{Count: number(name), Queue: queue, SequenceNumber: n}
+			t.Differences[field] = model.FieldDifference{Count: number(name), Queue: queue, SequenceNumber: record.Int(at)}
 		}
 	}
 	return t

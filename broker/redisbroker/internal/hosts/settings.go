@@ -30,19 +30,14 @@ func (hs *Hosts) HostSettings(ctx context.Context) (map[string]string, error) {
 	if err != nil || len(live) == 0 {
 		return nil, err
 	}
-	replies := map[string]*redis.StringCmd{}
-	_, err = hs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for _, name := range live {
-			replies[name] = pipe.Get(ctx, hs.settingsKey(name))
-		}
-		return nil
-	})
+
+	replies, err := hs.conn.PipeEach(ctx, live, func(pipe redis.Pipeliner, name string) *redis.StringCmd { return pipe.Get(ctx, hs.settingsKey(name)) })
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return nil, hs.conn.Fault("read the settings of hosts", err)
 	}
 	texts := map[string]string{}
-	for name, reply := range replies {
-		texts[name] = reply.Val()
+	for i, name := range live {
+		texts[name] = replies[i].Val()
 	}
 	return texts, nil
 }

@@ -24,15 +24,9 @@ type WorkerReport struct {
 // ListWorkers returns what NoteWorker has recorded on any host, by queue and name.
 func (hs *Hosts) ListWorkers(ctx context.Context) (workers []WorkerReport, err error) {
 	_, key, _ := hs.workerKeys()
-	reports := map[string]string{}
-	for cursor, isFirst := uint64(0), true; isFirst || cursor != 0; isFirst = false {
-		var pairs []string
-		if pairs, cursor, err = hs.conn.Redis().HScan(ctx, key, cursor, "", workersPerRead).Result(); err != nil {
-			return nil, hs.conn.Fault("list workers", err)
-		}
-		for pair := range slices.Chunk(pairs, 2) {
-			reports[pair[0]] = pair[1]
-		}
+	reports, err := hs.conn.ScanHash(ctx, key, "", workersPerRead)
+	if err != nil {
+		return nil, hs.conn.Fault("list workers", err)
 	}
 	now, err := hs.conn.Time(ctx, key)
 	if err != nil {
@@ -60,11 +54,7 @@ func (hs *Hosts) WorkersOf(ctx context.Context, queues []string) (map[string][]s
 	names := map[string][]string{}
 	var now time.Time
 	for page := range slices.Chunk(queues, workersPerRead) {
-		fields := make([]string, len(page))
-		for i, queue := range page {
-			fields[i] = record.Escape(queue)
-		}
-		values, err := hs.conn.Redis().HMGet(ctx, key, fields...).Result()
+		values, err := hs.conn.Redis().HMGet(ctx, key, record.EscapeAll(page)...).Result()
 		if err == nil && now.IsZero() && slices.ContainsFunc(values, func(v any) bool { return v != nil }) {
 			now, err = hs.conn.Time(ctx, key)
 		}

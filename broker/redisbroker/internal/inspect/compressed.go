@@ -21,13 +21,3 @@ func (c compressedBodies) restoreAll(msgs []broker.Message) {
 		c[msgs[i].Ref].Restore(&msgs[i])
 	}
 }
-
-// each passes a copy of each of msgs to visit, with its original body, and reports whether visit wants more. It keeps no decompressed body.
-func (c compressedBodies) each(msgs []broker.Message, visit func(*broker.Message) bool) (more bool) {
-	for _, m := range msgs {
-		if c[m.Ref].Restore(&m); !visit(&m) {
-			return false
-		}
-	}
-	return true
-}

@@ -8,7 +8,6 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/catalog"
-	"parley/broker/redisbroker/internal/server"
 )
 
 // List returns up to max dead letters with sequence numbers ≥ from, ascending. Sequence numbers are those the messages
@@ -37,12 +36,8 @@ func (ms *Messages) listStored(ctx context.Context, path string, from int64, lim
 // whole reads the dead letters with these ids, including bodies, from the dead-letter queue of path. It omits those removed meanwhile.
 func (ms *Messages) whole(ctx context.Context, path string, ids []string, bodies compressedBodies) ([]broker.Message, error) {
 	prefix, queue := ms.conn.Keys().DeadPrefix(path)
-	rows := make([]*redis.XMessageSliceCmd, len(ids))
-	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i, id := range ids {
-			rows[i] = pipe.XRange(ctx, prefix+"s:5", id, id)
-		}
-		return nil
+	rows, err := ms.conn.PipeEach(ctx, ids, func(pipe redis.Pipeliner, id string) *redis.XMessageSliceCmd {
+		return pipe.XRange(ctx, prefix+"s:5", id, id)
 	})
 	if err != nil {
 		return nil, ms.conn.Fault("list dead letters of "+queue, err)
@@ -56,28 +51,6 @@ func (ms *Messages) whole(ctx context.Context, path string, ids []string, bodies
 			out = append(out, m)
 		}
 	}
-	ms.fillDead(ctx, queue, out)
+	_ = ms.fillDialogs(ctx, ms.conn.Keys().Prefix(queue), out) // dead letters are listed without those details too
 	return out, ms.fillParks(ctx, queue, out)
-}
-
-// fillDead adds the conversation details of dead letters, where the endpoint still exists.
-func (ms *Messages) fillDead(ctx context.Context, queue string, list []broker.Message) {
-	var handles []string
-	for i := range list {
-		if h := list[i].Conversation; h != "" {
-			handles = append(handles, h)
-		}
-	}
-	if len(handles) == 0 {
-		return
-	}
-	info, err := ms.endpoints.EndpointInfo(ctx, ms.conn.Keys().Prefix(queue), handles, server.CallTimeout)
-	if err != nil {
-		return
-	}
-	for i := range list {
-		if e := info[list[i].Conversation]; e != nil {
-			e.Describe(&list[i])
-		}
-	}
 }

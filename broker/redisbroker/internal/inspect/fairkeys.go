@@ -40,7 +40,7 @@ func (qs *Queues) fillLargestKeys(ctx context.Context, prefix string, i *broker.
 
 // inFlightByKey counts the messages in the records of all readers and lock tokens, by escaped key.
 func (qs *Queues) inFlightByKey(ctx context.Context, prefix string) (map[string]int64, error) {
-	windows, err := qs.conn.ScanHash(ctx, prefix+"win", fairPage)
+	windows, err := qs.conn.ScanHash(ctx, prefix+"win", "", fairPage)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -182,16 +183,13 @@ func (ms *Messages) fillGroups(ctx context.Context, prefix string, msgs []broker
 			groups, of = append(groups, record.RestingName(m)), append(of, m)
 		}
 	}
-	if len(groups) == 0 {
-		return nil
-	}
+
 	locks, err := ms.conn.HashFields(ctx, prefix+"lock", groups)
 	if err != nil {
 		return ms.conn.Fault("look at groups", err)
 	}
-	for i, m := range of {
-		v, _ := locks[i].(string)
-		l := record.ParseLock(v)
+	for i, lock := range conn.ToStrings(locks) {
+		m, l := of[i], record.ParseLock(lock)
 		if m.Parked = l.State == record.LockParked; l.Holder != "" {
 			m.Holder = &broker.Holder{Name: l.Holder}
 		}

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sort"
@@ -14,6 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/promote"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/model"
 )
 
 // Conversations shows both sides of a conversation, with their waiting and retained messages.
@@ -33,7 +35,7 @@ func NewConversations(conn *conn.Client, dir *catalog.Directory, endpoints *cata
 
 // InspectDialog implements model.DialogInspector.
 func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit int) ([]broker.DialogSide, error) {
-	if record.IsHandle(handle) && handle == record.ConversationID(handle) {
+	if record.IsHandle(handle) && handle == model.ConversationID(handle) {
 		var err error
 		if handle, err = c.sideOf(ctx, handle); err != nil {
 			return nil, err
@@ -45,10 +47,7 @@ func (c *Conversations) InspectDialog(ctx context.Context, handle string, limit 
 	}
 	near, ok, err := c.dialogSide(ctx, q, handle, limit)
 	if err != nil || !ok {
-		if err == nil {
-			err = endedOrUnknown(handle, q)
-		}
-		return nil, err
+		return nil, cmp.Or(err, endedOrUnknown(handle, q))
 	}
 	if err := c.dialogs.FindJob(ctx, &near); err != nil {
 		return nil, err
@@ -144,9 +143,7 @@ func (c *Conversations) inTransit(s *broker.DialogSide, f func(string) string) b
 	} else {
 		m.Type = record.Unescape(f("rest"))
 	}
-	if m.Type == "" {
-		m.Type = broker.TypeDefault
-	}
+	m.Type = cmp.Or(m.Type, broker.TypeDefault)
 	m.Validation = c.dir.Letter(&m)
 	return m
 }

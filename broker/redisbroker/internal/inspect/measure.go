@@ -73,10 +73,7 @@ func parseMeasure(f []string, q broker.QueueInfo) (m model.QueueMeasures, ok boo
 	}
 	f = f[:len(f)-1]
 	there := 5 + int(record.Int(f[4]))
-	counts := map[string]*broker.ReasonCount{}
-	countReasons(counts, f[5:there], func(c *broker.ReasonCount, n int64) { c.Now = n })
-	countReasons(counts, f[there:], func(c *broker.ReasonCount, n int64) { c.Ever = n })
-	m.DeadReasons = restOfReasons(sortedReasons(counts), q.Counts.DeadLetter)
+	m.DeadReasons = restOfReasons(countReasons(f[5:there], f[there:]), q.Counts.DeadLetter)
 	return m, true
 }
 

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/redis/go-redis/v9"
-
 	"parley/broker"
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/layout"
@@ -34,15 +32,11 @@ func (qs *Queues) finishedJobs(ctx context.Context, queue string) (broker.Finish
 	for _, cause := range evictionCauses {
 		fields = append(fields, layout.MetaEvicted+cause)
 	}
-	var meta *redis.SliceCmd
-	var count *redis.IntCmd
-	var first *redis.StringSliceCmd
-	_, err := qs.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		meta = pipe.HMGet(ctx, prefix+"meta", fields...)
-		count, first = pipe.LLen(ctx, prefix+layout.KeyFinished), pipe.LRange(ctx, prefix+layout.KeyFinished, 0, 0)
-		return nil
-	})
-	if err != nil {
+
+	pipe := qs.conn.Redis().Pipeline()
+	meta := pipe.HMGet(ctx, prefix+"meta", fields...)
+	count, first := pipe.LLen(ctx, prefix+layout.KeyFinished), pipe.LRange(ctx, prefix+layout.KeyFinished, 0, 0)
+	if _, err := pipe.Exec(ctx); err != nil {
 		return broker.FinishedJobs{}, qs.conn.Fault("look at queue "+queue, err)
 	}
 	values := conn.ToStrings(meta.Val())

@@ -48,14 +48,10 @@ func (qs *Queues) EachNamed(ctx context.Context, names []string, yield func(name
 
 // askEach calls a read-only script for each named queue, and returns the replies by key prefix.
 func (qs *Queues) askEach(ctx context.Context, names []string, script string, args ...any) map[string]conn.AnswerOf {
-	prefixes := make([]string, len(names))
-	for i, n := range names {
-		prefixes[i] = qs.conn.Keys().Prefix(n)
-	}
 	var nodes sync.WaitGroup // an unreachable node does not block the others
 	var mu sync.Mutex        // guards seen
 	seen := make(map[string]conn.AnswerOf, len(names))
-	for _, of := range qs.conn.ByNode(ctx, prefixes) {
+	for _, of := range qs.conn.ByNode(ctx, qs.conn.Keys().Prefixes(names)) {
 		nodes.Go(func() {
 			answers := qs.askNode(ctx, of, script, args)
 			mu.Lock()

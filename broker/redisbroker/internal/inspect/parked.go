@@ -3,11 +3,13 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
 )
@@ -21,21 +23,18 @@ func (qs *Queues) parkedGroups(ctx context.Context, prefix string) ([]broker.Par
 	if err != nil || len(kv) == 0 {
 		return nil, qs.conn.Fault("look at parked groups", err)
 	}
-	locks := make([]string, 0, len(kv)/2)
-	all := make([]broker.ParkedGroup, 0, len(kv)/2)
-	for i := 0; i+1 < len(kv); i += 2 {
-		locks = append(locks, kv[i])
-		g := broker.ParkedGroup{DeadLetters: record.ParkedBy(kv[i+1])}
-		g.SessionID, g.Group = record.SplitGroup(kv[i])
-		all = append(all, g)
-	}
-	v, err := qs.conn.HashFields(ctx, prefix+"lock", locks)
+
+	parkings := conn.ToMap(kv)
+	groups := slices.Sorted(maps.Keys(parkings))
+	locks, err := qs.conn.HashFields(ctx, prefix+"lock", groups)
 	if err != nil {
 		return nil, qs.conn.Fault("look at parked groups", err)
 	}
-	for i := range all {
-		s, _ := v[i].(string)
-		all[i].Waiting = record.ParseLock(s).Waiting
+
+	all := make([]broker.ParkedGroup, len(groups))
+	for i, lock := range conn.ToStrings(locks) {
+		all[i] = broker.ParkedGroup{DeadLetters: record.ParkedBy(parkings[groups[i]]), Waiting: record.ParseLock(lock).Waiting}
+		all[i].SessionID, all[i].Group = record.SplitGroup(groups[i])
 	}
 	slices.SortFunc(all, func(x, y broker.ParkedGroup) int { return cmp.Compare(x.DeadLetters[0], y.DeadLetters[0]) })
 	return all[:min(len(all), shownParked)], nil
@@ -52,14 +51,11 @@ func (ms *Messages) parkedBy(ctx context.Context, prefix, group string) ([]int64
 
 // fillParks marks the dead letters in list that park their groups.
 func (ms *Messages) fillParks(ctx context.Context, queue string, list []broker.Message) error {
-	records := make([]*redis.StringCmd, len(list))
-	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		for i := range list {
-			if m := &list[i]; m.SessionID+m.Group != "" {
-				records[i] = pipe.HGet(ctx, ms.conn.Keys().Prefix(queue)+"pk", record.RestingName(m))
-			}
+	records, err := ms.conn.PipeEach(ctx, list, func(pipe redis.Pipeliner, m broker.Message) *redis.StringCmd {
+		if m.SessionID+m.Group == "" {
+			return nil
 		}
-		return nil
+		return pipe.HGet(ctx, ms.conn.Keys().Prefix(queue)+"pk", record.RestingName(&m))
 	})
 	if err != nil && !server.IsNil(err) {
 		return ms.conn.Fault("look at parked groups", err)

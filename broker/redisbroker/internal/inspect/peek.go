@@ -45,10 +45,17 @@ func (ms *Messages) Peek(ctx context.Context, path string, from int64, limit int
 func (ms *Messages) PeekEach(ctx context.Context, path string, from int64, limit int, visit func(*broker.Message) bool) error {
 	bodies := compressedBodies{}
 	msgs, err := ms.peekStored(ctx, path, from, limit, bodies)
-	if err == nil {
-		bodies.each(msgs, visit)
+	if err != nil {
+		return err
 	}
-	return err
+
+	for _, m := range msgs { // a copy, so that msgs keeps no decompressed body
+		bodies[m.Ref].Restore(&m)
+		if !visit(&m) {
+			break
+		}
+	}
+	return nil
 }
 
 // peekStored is Peek without decompression.
@@ -77,9 +84,7 @@ func (ms *Messages) peekStored(ctx context.Context, path string, from int64, lim
 	}
 	msgs = append(msgs, sched...)
 	sort.Slice(msgs, func(i, j int) bool { return msgs[i].SequenceNumber < msgs[j].SequenceNumber })
-	if len(msgs) > limit {
-		msgs = msgs[:limit]
-	}
+	msgs = msgs[:min(len(msgs), limit)]
 	return msgs, ms.fillPeeked(ctx, prefix, msgs)
 }
 
@@ -89,10 +94,8 @@ func (ms *Messages) lanes(ctx context.Context, prefix string) ([]string, record.
 	if err != nil {
 		return nil, record.Tops{}, ms.conn.Fault("peek", err)
 	}
-	lanes, _ := v[0].(string)
-	seq, _ := v[2].(string)
-	text, _ := v[3].(string)
-	return record.Lanes(lanes, v[1] != nil), record.ParseTops(seq, text), nil
+	f := conn.ToStrings(v)
+	return record.Lanes(f[0], v[1] != nil), record.ParseTops(f[2], f[3]), nil
 }
 
 func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, limit int, bodies compressedBodies) ([]broker.Message, error) {
@@ -122,9 +125,6 @@ func (ms *Messages) peekLanes(ctx context.Context, prefix string, from int64, li
 // peekEntries decodes entries and derives each one's status from its consumer name. It omits those of ended conversations and those
 // that other programs wrote.
 func (ms *Messages) peekEntries(ctx context.Context, prefix, lane string, x []redis.XMessage, ours *record.Tops, bodies compressedBodies) ([]broker.Message, error) {
-	if len(x) == 0 {
-		return nil, nil
-	}
 	where := make([]*redis.XPendingExtCmd, len(x))
 	cvs := make([]*redis.StringCmd, len(x))
 	msgs := make([]broker.Message, len(x))
@@ -213,14 +213,10 @@ func (ms *Messages) peekScheduled(ctx context.Context, prefix string, from int64
 // scheduledFrom returns up to limit numbers of scheduled messages starting at from, ascending. It must read all of them while any remain from an earlier
 // version, which did not list them by number.
 func (ms *Messages) scheduledFrom(ctx context.Context, prefix string, from int64, limit int) ([]string, error) {
-	var page *redis.StringSliceCmd
-	var listed, all *redis.IntCmd
-	_, err := ms.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-		page = pipe.ZRangeByScore(ctx, prefix+"schn", &redis.ZRangeBy{Min: strconv.FormatInt(from, 10), Max: "+inf", Count: int64(limit)})
-		listed, all = pipe.ZCard(ctx, prefix+"schn"), pipe.ZCard(ctx, prefix+"sch")
-		return nil
-	})
-	if err != nil || listed.Val() == all.Val() {
+	pipe := ms.conn.Redis().Pipeline()
+	page := pipe.ZRangeByScore(ctx, prefix+"schn", &redis.ZRangeBy{Min: strconv.FormatInt(from, 10), Max: "+inf", Count: int64(limit)})
+	listed, all := pipe.ZCard(ctx, prefix+"schn"), pipe.ZCard(ctx, prefix+"sch")
+	if _, err := pipe.Exec(ctx); err != nil || listed.Val() == all.Val() {
 		return page.Val(), ms.conn.Fault("peek", err)
 	}
 	ids, err := ms.conn.Redis().ZRange(ctx, prefix+"sch", 0, -1).Result()
@@ -237,16 +233,14 @@ func (ms *Messages) fillPeeked(ctx context.Context, prefix string, msgs []broker
 	if len(msgs) == 0 {
 		return nil
 	}
-	refs, handles := make([]string, len(msgs)), []string{}
+
+	fields := make([]string, 0, 2*len(msgs))
 	for i := range msgs {
-		refs[i] = msgs[i].Ref
-		if msgs[i].Conversation != "" {
-			handles = append(handles, msgs[i].Conversation)
-		}
+		fields = append(fields, msgs[i].Ref, record.LastErrorField(msgs[i].Ref))
 	}
-	atts, err := ms.attempts(ctx, prefix, refs)
+	atts, err := ms.conn.HashFields(ctx, prefix+"att", fields)
 	if err != nil {
-		return err
+		return ms.conn.Fault("peek", err)
 	}
 	epoch, err := ms.conn.Redis().HGet(ctx, prefix+"meta", "epoch").Result()
 	if err != nil && !server.IsNil(err) {
@@ -255,12 +249,7 @@ func (ms *Messages) fillPeeked(ctx context.Context, prefix string, msgs []broker
 	if err := cmp.Or(ms.fillResting(ctx, prefix, msgs), ms.fillHolders(ctx, prefix, msgs)); err != nil {
 		return err
 	}
-	info := map[string]*record.Endpoint{}
-	if len(handles) > 0 {
-		if info, err = ms.endpoints.EndpointInfo(ctx, prefix, handles, server.CallTimeout); err != nil {
-			return err
-		}
-	}
+
 	for i := range msgs {
 		if s, ok := atts[2*i].(string); ok {
 			record.FillAttempts(&msgs[i], s, epoch)
@@ -268,11 +257,26 @@ func (ms *Messages) fillPeeked(ctx context.Context, prefix string, msgs []broker
 		if s, ok := atts[2*i+1].(string); ok {
 			msgs[i].LastError, msgs[i].Attempts = record.ParseErrors(s)
 		}
+	}
+	return ms.fillDialogs(ctx, prefix, msgs)
+}
+
+// fillDialogs adds the services, contract and priority of dialog messages whose endpoints still exist.
+func (ms *Messages) fillDialogs(ctx context.Context, prefix string, msgs []broker.Message) error {
+	var handles []string
+	for i := range msgs {
+		if handle := msgs[i].Conversation; handle != "" {
+			handles = append(handles, handle)
+		}
+	}
+
+	info, err := ms.endpoints.EndpointInfo(ctx, prefix, handles, server.CallTimeout)
+	for i := range msgs {
 		if e := info[msgs[i].Conversation]; e != nil {
 			e.Describe(&msgs[i])
 		}
 	}
-	return nil
+	return err
 }
 
 // fillResting fills in when the backoff of each retrying message ends.
@@ -295,14 +299,4 @@ func (ms *Messages) fillResting(ctx context.Context, prefix string, msgs []broke
 		}
 	}
 	return nil
-}
-
-// attempts reads the attempt counts and the last error of each ref, alternating in the result.
-func (ms *Messages) attempts(ctx context.Context, prefix string, refs []string) ([]any, error) {
-	names := make([]string, 0, 2*len(refs))
-	for _, r := range refs {
-		names = append(names, r, record.LastErrorField(r))
-	}
-	atts, err := ms.conn.HashFields(ctx, prefix+"att", names)
-	return atts, ms.conn.Fault("peek", err)
 }

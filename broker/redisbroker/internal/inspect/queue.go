@@ -3,6 +3,7 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"parley/broker"
@@ -107,41 +108,26 @@ const reasonsRead = 1000
 
 // reasons counts the dead letters of the queue with that prefix by their reasons.
 func (qs *Queues) reasons(ctx context.Context, prefix string) ([]broker.ReasonCount, error) {
-	counts := map[string]*broker.ReasonCount{}
-	for _, of := range []struct {
-		key string
-		add func(c *broker.ReasonCount, n int64)
-	}{
-		{prefix + "d:reasons", func(c *broker.ReasonCount, n int64) { c.Now = n }},
-		{prefix + "reasons", func(c *broker.ReasonCount, n int64) { c.Ever = n }},
-	} {
-		v, _, err := qs.conn.Redis().HScan(ctx, of.key, 0, "", reasonsRead).Result()
-		if err != nil {
+	var hashes [2][]string
+	for i, key := range []string{"d:reasons", "reasons"} {
+		var err error
+		if hashes[i], _, err = qs.conn.Redis().HScan(ctx, prefix+key, 0, "", reasonsRead).Result(); err != nil {
 			return nil, qs.conn.Fault("count dead letters by reason", err)
 		}
-		countReasons(counts, v, of.add)
 	}
-	all := sortedReasons(counts)
+	all := countReasons(hashes[0], hashes[1])
 	return all[:min(len(all), model.MaxReasonCounts)], nil
 }
 
-// countReasons adds to counts the reasons of a hash, given as alternating reason and count.
-func countReasons(counts map[string]*broker.ReasonCount, hash []string, add func(c *broker.ReasonCount, n int64)) {
-	for i := 0; i+1 < len(hash); i += 2 {
-		c := counts[hash[i]]
-		if c == nil {
-			c = &broker.ReasonCount{Reason: record.Unescape(hash[i])}
-			counts[hash[i]] = c
-		}
-		add(c, record.Int(hash[i+1]))
-	}
-}
+// countReasons joins the counts of the present and of all dead letters, each given as alternating reason and count. The most frequent is first.
+func countReasons(now, ever []string) []broker.ReasonCount {
+	present, total := conn.ToMap(now), conn.ToMap(ever)
+	reasons := maps.Clone(present)
+	maps.Copy(reasons, total)
 
-// sortedReasons has the most frequent first.
-func sortedReasons(counts map[string]*broker.ReasonCount) []broker.ReasonCount {
-	all := make([]broker.ReasonCount, 0, len(counts))
-	for _, c := range counts {
-		all = append(all, *c)
+	all := make([]broker.ReasonCount, 0, len(reasons))
+	for reason := range reasons {
+		all = append(all, broker.ReasonCount{Reason: record.Unescape(reason), Now: record.Int(present[reason]), Ever: record.Int(total[reason])})
 	}
 	slices.SortFunc(all, func(a, b broker.ReasonCount) int {
 		return cmp.Or(cmp.Compare(b.Now, a.Now), cmp.Compare(b.Ever, a.Ever), cmp.Compare(a.Reason, b.Reason))

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"sort"
 	"strings"
@@ -23,29 +24,26 @@ func (c *Conversations) Retained(ctx context.Context, handle string) ([]model.Re
 	p := c.conn.Keys().Prefix(q)
 	e, ok, err := c.dialogs.Lookup(ctx, q, handle)
 	if err != nil || !ok {
-		if err == nil {
-			err = endedOrUnknown(handle, q)
-		}
-		return nil, err
+		return nil, cmp.Or(err, endedOrUnknown(handle, q))
 	}
 	if e.Group == "" { // this side has ended; rows that are still there are on their way to the archive
 		return nil, nil
 	}
-	var rows []redis.XMessage
+
+	var out []model.RetainedMessage
 	err = c.messages.eachPage(ctx, p+"rt:"+handle, "-", unsizedPage, func(page []redis.XMessage) (bool, error) {
-		rows = append(rows, page...)
+		for _, x := range page {
+			f := func(k string) string { s, _ := x.Values[k].(string); return s }
+			m, _ := c.dir.Decode(f("seq")+"-0", f("header"), []byte(f("body")))
+			m.Status = broker.StatusRetained
+			out = append(out, model.RetainedMessage{Message: m, RetainedStatus: int(record.Int(f("status")))})
+		}
 		return true, nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	var out []model.RetainedMessage
-	for _, x := range rows {
-		f := func(k string) string { s, _ := x.Values[k].(string); return s }
-		m, _ := c.dir.Decode(f("seq")+"-0", f("header"), []byte(f("body")))
-		m.Status = broker.StatusRetained
-		out = append(out, model.RetainedMessage{Message: m, RetainedStatus: int(record.Int(f("status")))})
-	}
+
 	waiting, err := c.waitingOf(ctx, p, handle, e.Waiting)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,5 @@
 package record
 
-import "parley/internal/model"
-
 // The roles of the two sides of a conversation, as their handles show them.
 const (
 	Initiator = "4"
@@ -28,9 +26,6 @@ func IsHandle(h string) bool {
 
 // Handle returns the handle of the side with the given role and queue number. of is the handle of either side, or the conversation's id.
 func Handle(queueNumber, of, role string) string { return queueNumber + of[8:14] + role + of[15:] }
-
-// ConversationID is shared by both sides: the handle without queue number and role (DG-4).
-func ConversationID(handle string) string { return model.ConversationID(handle) }
 
 // WorkflowService precedes the name of a job queue in the service name of its workflows.
 const WorkflowService = "parley/workflow/"

@@ -85,7 +85,7 @@ func (h *History) previous(ctx context.Context) (counters, error) {
 	}
 	at, size, _ := strings.Cut(latest, ",")
 	c := newCounters(record.Int(at))
-	fields, err := h.conn.ScanHash(ctx, h.countersKey(c.At), fieldsPerCall)
+	fields, err := h.conn.ScanHash(ctx, h.countersKey(c.At), "", fieldsPerCall)
 	if err != nil || int64(len(fields)) != record.Int(size) {
 		return counters{}, h.conn.Fault("read the traffic history", err)
 	}

@@ -3,6 +3,7 @@ package timeseries
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -104,13 +105,7 @@ func (h *History) Read(ctx context.Context, r model.HistoryResolution, queues []
 // eachField visits those of the fields that exist in the hashes at keys.
 func (h *History) eachField(ctx context.Context, keys, fields []string, visit func(key int, field, value string)) error {
 	for chunk := range slices.Chunk(fields, fieldsPerCall) {
-		replies := make([]*redis.SliceCmd, len(keys))
-		_, err := h.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, key := range keys {
-				replies[i] = pipe.HMGet(ctx, key, chunk...)
-			}
-			return nil
-		})
+		replies, err := h.conn.PipeEach(ctx, keys, func(pipe redis.Pipeliner, key string) *redis.SliceCmd { return pipe.HMGet(ctx, key, chunk...) })
 		if err != nil {
 			return h.conn.Fault("read the traffic history", err)
 		}
@@ -128,10 +123,7 @@ func (h *History) eachField(ctx context.Context, keys, fields []string, visit fu
 // addToPoints adds one sample to the current point of each resolution. Only the client that claimed the interval writes, so this needs no script.
 func (h *History) addToPoints(ctx context.Context, now time.Time, covered time.Duration, sample map[string]broker.Traffic) error {
 	resolutions := model.HistoryResolutions()
-	fields := []string{sampledField}
-	for field := range sample {
-		fields = append(fields, field)
-	}
+	fields := slices.AppendSeq([]string{sampledField}, maps.Keys(sample))
 	keys, stored := make([]string, len(resolutions)), make([]map[string]string, len(resolutions))
 	for i, r := range resolutions {
 		keys[i], stored[i] = h.pointKey(r.Step, latestPoint(now, r.Step)), map[string]string{}

@@ -77,16 +77,11 @@ func (h *History) sampleQueues(ctx context.Context, previous, current *counters,
 		return err
 	}
 	for chunk := range slices.Chunk(names, queuesPerTrip) {
-		metas := make([][3]*redis.SliceCmd, len(chunk))
-		_, err := h.conn.Redis().Pipelined(ctx, func(pipe redis.Pipeliner) error {
-			for i, name := range chunk {
-				prefix := h.conn.Keys().Prefix(name)
-				metas[i] = [3]*redis.SliceCmd{
-					pipe.HMGet(ctx, prefix+"meta", "seq", "ready", "locked", "retrying", "tokens_committed", "tokens_failed"),
-					pipe.HMGet(ctx, prefix+"d:meta", "seq"), pipe.HMGet(ctx, prefix+"t:meta", "seq"),
-				}
+		metas, err := h.conn.PipeEach(ctx, h.conn.Keys().Prefixes(chunk), func(pipe redis.Pipeliner, prefix string) [3]*redis.SliceCmd {
+			return [3]*redis.SliceCmd{
+				pipe.HMGet(ctx, prefix+"meta", "seq", "ready", "locked", "retrying", "tokens_committed", "tokens_failed"),
+				pipe.HMGet(ctx, prefix+"d:meta", "seq"), pipe.HMGet(ctx, prefix+"t:meta", "seq"),
 			}
-			return nil
 		})
 		if err != nil {
 			return h.conn.Fault("sample the traffic of queues", err)

@@ -153,10 +153,7 @@ func (t *Transmitter) adopt(ctx context.Context, to, number string, got []model.
 	args := []any{t.conn.Now(), record.Escape(to)}
 	for i := range got {
 		m := &got[i].Unit.Messages[0]
-		owner := ""
-		if m.SessionID != "" {
-			owner = record.SessionGroup(m.SessionID)
-		}
+		owner := record.OwnerOf(m.SessionID)
 		name := number + "/" + m.Ref + "/" + strconv.FormatInt(m.Dead.At.UnixMilli(), 10)
 		out, body := asForwarded(m), t.dir.Now().StoredBody(to, m.Body)
 		args = append(args, name, owner, body.Mark(record.Unnamed(record.WithUID(record.RestOf(&out, m.MessageID), m.UID(m.Dead.Source)))), body.Bytes)

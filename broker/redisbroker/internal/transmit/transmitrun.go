@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/internal/model"
 )
@@ -23,7 +24,7 @@ func ParseRun(a []string) []Transmission {
 	for i := 2; i+2 < len(a); {
 		from := i + 3
 		i = from + int(record.Int(a[i+2]))
-		run = append(run, Transmission{ID: a[from-3], Digest: a[from-2], era: era, flags: flags, server: server, Fields: flatFields(a[from:i])})
+		run = append(run, Transmission{ID: a[from-3], Digest: a[from-2], era: era, flags: flags, server: server, Fields: conn.ToMap(a[from:i])})
 	}
 	return run
 }

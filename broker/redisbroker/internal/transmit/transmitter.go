@@ -132,14 +132,6 @@ func (t *Transmitter) beginPass(ctx context.Context, stream string) (end func(),
 	}
 }
 
-func flatFields(a []string) map[string]string {
-	m := make(map[string]string, len(a)/2)
-	for i := 0; i+1 < len(a); i += 2 {
-		m[a[i]] = a[i+1]
-	}
-	return m
-}
-
 // arrived updates the source according to the target's reply to the first entry. It returns when to try again, 0 for at once.
 func (t *Transmitter) arrived(ctx context.Context, prefix, target, queue string, e *Transmission, a []string) (int64, error) {
 	what, code, text := "", "", ""

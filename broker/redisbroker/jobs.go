@@ -29,10 +29,7 @@ func (b *Broker) ForceCancelJob(ctx context.Context, queue, id, uid string) (bro
 // QueueSettings returns the settings of a queue as this broker has them cached.
 func (b *Broker) QueueSettings(ctx context.Context, queue string) (broker.QueueSettings, error) {
 	e, err := b.dir.QueueEntry(ctx, queue)
-	if err != nil {
-		return broker.QueueSettings{}, err
-	}
-	return e.Settings, nil
+	return e.Settings, err
 }
 
 // ReceiveWorkflows is Receive for a consumer that runs the jobs of a queue as workflows. ErrNotJobQueue.

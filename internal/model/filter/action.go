@@ -31,49 +31,37 @@ func CompileAction(text string, parameters map[string]Value) (*Action, error) {
 func (p *parser) action() (*Action, error) {
 	a := &Action{}
 	for {
-		s, err := p.statement()
-		if err != nil {
-			return nil, err
-		}
-		a.statements = append(a.statements, s)
+		a.statements = append(a.statements, p.statement())
 		if p.token.is(";") || p.token.is(",") {
-			if err := p.next(); err != nil {
-				return nil, err
-			}
+			p.next()
 		}
 		if p.token.kind == tokenEnd {
-			return a, nil
+			return a, p.err
 		}
 	}
 }
 
-func (p *parser) statement() (s statement, err error) {
-	set := p.token.is("SET")
-	if !set && !p.token.is("REMOVE") {
+func (p *parser) statement() (s statement) {
+	set := p.accept("SET")
+	if !set && !p.accept("REMOVE") {
 		expected := "SET or REMOVE"
 		if p.token.at > 0 {
 			expected = "an operator, a semicolon, SET, REMOVE or the end"
 		}
-		return s, p.wrong(p.token.at, expected)
-	}
-	if err = p.next(); err != nil {
-		return s, err
+		p.unexpected(expected)
 	}
 	at := p.token.at
-	if s.property, err = p.reference(); err == nil && s.property.op == opBody {
-		err = p.wrong(at, "the name of a property; an action cannot change the body")
+	s.property = p.reference()
+	switch {
+	case s.property.op == opBody:
+		p.stop(p.wrong(at, "the name of a property; an action cannot change the body"))
+	case set && s.property.op == opNamed:
+		p.stop(p.wrong(at, "the name of a property that is the same for every message"))
+	case set:
+		p.demand("=", "= and a value")
+		s.value = p.value()
 	}
-	if err != nil || !set {
-		return s, err
-	}
-	if s.property.op == opNamed {
-		return s, p.wrong(at, "the name of a property that is the same for every message")
-	}
-	if err = p.demand("=", "= and a value"); err != nil {
-		return s, err
-	}
-	s.value, err = p.value()
-	return s, err
+	return s
 }
 
 // Apply returns a changed copy of m and leaves m unchanged. The statements run in order, each seeing the earlier ones' changes. If one fails,

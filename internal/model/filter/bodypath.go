@@ -10,7 +10,7 @@ import (
 const bodyScope = "body"
 
 // bodyPath reads the keys of body.data.items.0.sku, whose first point is the next token. The scanner would take 0.sku for a number.
-func (p *parser) bodyPath() (*node, error) {
+func (p *parser) bodyPath() *node {
 	n := &node{op: opBody, key: bodyScope}
 	for p.token.is(".") {
 		key := token{text: plainKey(p.text[p.token.end:])}
@@ -18,22 +18,20 @@ func (p *parser) bodyPath() (*node, error) {
 		if key.text == "" {
 			var err error
 			if key, err = p.scan(p.token.end); err != nil || key.kind != tokenName {
-				return nil, p.unreadable(p.token.end, "a key or an index; keys with other characters stand in brackets, as in body.[order-id]")
+				return p.stop(p.unreadable(p.token.end, "a key or an index; keys with other characters stand in brackets, as in body.[order-id]"))
 			}
 		}
 		n.path, n.key, p.token = append(n.path, key.text), n.key+"."+quotedKey(key.text), key
 		rest := p.text[key.end:]
 		if strings.HasPrefix(rest, "[") {
-			return nil, p.unreadable(key.end, "a point in front of a key or an index, as in body.items.0")
+			return p.stop(p.unreadable(key.end, "a point in front of a key or an index, as in body.items.0"))
 		}
 		if first, _ := utf8.DecodeRuneInString(strings.TrimPrefix(rest, "-")); strings.HasPrefix(rest, "-") && unicode.IsLetter(first) {
-			return nil, p.unreadable(key.end, "brackets around a key with a hyphen, as in body.[order-id], or spaces around a minus")
+			return p.stop(p.unreadable(key.end, "brackets around a key with a hyphen, as in body.[order-id], or spaces around a minus"))
 		}
-		if err := p.next(); err != nil {
-			return nil, err
-		}
+		p.next()
 	}
-	return n, nil
+	return n
 }
 
 // plainKey returns the letters, digits and underscores at the start of text.

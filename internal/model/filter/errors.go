@@ -3,6 +3,8 @@ package filter
 import (
 	"errors"
 	"fmt"
+
+	"parley/internal/text/english"
 )
 
 // ErrLimit is returned for a rule that exceeds a length or count limit. The text names the limit.
@@ -47,7 +49,7 @@ func (f *Failure) Error() string { return f.Reason + ": " + f.Description }
 
 // fail returns the Failure of a filter's node n. An action replaces the reason with its own.
 func fail(n *node, format string, args ...any) error {
-	return &Failure{Reason: FilterException, Description: first(n.String(), 2*longestShown) + ": " + fmt.Sprintf(format, args...)}
+	return &Failure{Reason: FilterException, Description: english.FirstRunes(n.String(), 2*longestShown) + ": " + fmt.Sprintf(format, args...)}
 }
 
 // failureOf returns an evaluation error as the *Failure that it always is.

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -16,10 +17,13 @@ import (
 //
 // Conditions and values share the parentheses: after "((" either may follow. So both are nodes, and each place that takes one of them checks what it
 // got.
+//
+// It keeps its first error. From then on the next token is the end, so every loop stops, and the nodes that it still builds are discarded.
 type parser struct {
 	source
 	parameters map[string]Value
 	token      token // the next one
+	err        error
 }
 
 // Descriptions of what was expected, for syntax errors.
@@ -44,178 +48,152 @@ func startParser(text string, parameters map[string]Value) (*parser, error) {
 			return nil, p.unreadable(i, "text in UTF-8")
 		}
 	}
-	return p, p.next()
+	p.next()
+	return p, p.err
 }
 
-func (p *parser) next() error {
-	t, err := p.scan(p.token.end)
-	p.token = t
-	return err
+func (p *parser) next() {
+	if p.err == nil {
+		p.token, p.err = p.scan(p.token.end)
+	}
+}
+
+// stop ends the parsing with err, unless it has failed before. It returns a placeholder for the node that could not be read.
+func (p *parser) stop(err error) *node {
+	p.token, p.err = token{}, cmp.Or(p.err, err)
+	return constant(Value{})
 }
 
 // accept consumes the next token if it is the given symbol or keyword.
-func (p *parser) accept(text string) (bool, error) {
-	if !p.token.is(text) {
-		return false, nil
+func (p *parser) accept(text string) bool {
+	found := p.token.is(text)
+	if found {
+		p.next()
 	}
-	return true, p.next()
+	return found
 }
 
-// demand consumes the given symbol or keyword, or returns a syntax error.
-func (p *parser) demand(text, expected string) error {
-	if found, err := p.accept(text); found || err != nil {
-		return err
+// demand consumes the given symbol or keyword, or stops with a syntax error.
+func (p *parser) demand(text, expected string) {
+	if !p.accept(text) {
+		p.unexpected(expected)
 	}
-	return p.unexpected(expected)
+}
+
+// demandCondition stops if n, which has just been read, is a value.
+func (p *parser) demandCondition(n *node) {
+	if !n.condition() {
+		p.unexpected(expectedComparison)
+	}
+}
+
+// demandValue reads a node with read, and stops if that is a condition.
+func (p *parser) demandValue(read func() *node) *node {
+	at := p.token.at
+	n := read()
+	if n.condition() {
+		return p.stop(p.wrong(at, expectedValue+"; this is a condition"))
+	}
+	return n
 }
 
 // condition reads a whole filter.
 func (p *parser) condition() (*node, error) {
-	n, err := p.junction(opOr)
-	if err != nil {
-		return nil, err
-	}
-	if !n.condition() {
-		return nil, p.unexpected(expectedComparison)
-	}
+	n := p.junction(opOr)
+	p.demandCondition(n)
 	if p.token.kind != tokenEnd {
-		return nil, p.unexpected(expectedJunction + " or the end")
+		p.unexpected(expectedJunction + " or the end")
 	}
-	return n, nil
+	return n, p.err
 }
 
 // junction parses one or more operands joined by OR or by AND. AND binds more tightly (RU-8).
-func (p *parser) junction(by op) (*node, error) {
+func (p *parser) junction(by op) *node {
 	part := p.negation
 	if by == opOr {
-		part = func() (*node, error) { return p.junction(opAnd) }
+		part = func() *node { return p.junction(opAnd) }
 	}
-	n, err := part()
-	if err != nil || !p.token.is(by.sign()) {
-		return n, err
+	n := part()
+	if !p.token.is(by.sign()) {
+		return n
 	}
 	joined := &node{op: by}
 	for {
-		if !n.condition() {
-			return nil, p.unexpected(expectedComparison)
-		}
+		p.demandCondition(n)
 		if n.op == by {
 			joined.parts = append(joined.parts, n.parts...) // (a AND b) AND c is a AND b AND c
 		} else {
 			joined.parts = append(joined.parts, n)
 		}
-		if more, err := p.accept(by.sign()); !more || err != nil {
-			return joined, err
+		if !p.accept(by.sign()) {
+			return joined
 		}
-		if n, err = part(); err != nil {
-			return nil, err
-		}
+		n = part()
 	}
 }
 
-func (p *parser) negation() (*node, error) {
-	if not, err := p.accept("NOT"); err != nil {
-		return nil, err
-	} else if !not {
+func (p *parser) negation() *node {
+	if !p.accept("NOT") {
 		return p.test()
 	}
-	n, err := p.negation()
-	if err == nil && !n.condition() {
-		err = p.unexpected(expectedComparison)
-	}
-	return &node{op: opNot, parts: []*node{n}}, err
+	n := p.negation()
+	p.demandCondition(n)
+	return &node{op: opNot, parts: []*node{n}}
 }
 
 // test parses a comparison or another predicate, or a bare value inside parentheses.
-func (p *parser) test() (*node, error) {
-	left, err := p.arithmetic(sums)
-	if err != nil || left.condition() {
-		return left, err
+func (p *parser) test() *node {
+	left := p.sum()
+	if left.condition() {
+		return left
 	}
 	if by, ok := comparisons[p.token.text]; ok && p.token.kind == tokenSign {
-		if err := p.next(); err != nil {
-			return nil, err
-		}
-		right, err := p.value()
-		return &node{op: by, parts: []*node{left, right}}, err
+		p.next()
+		return &node{op: by, parts: []*node{left, p.value()}}
 	}
-	if is, err := p.accept("IS"); is || err != nil {
-		return p.isNull(left, err)
+	if p.accept("IS") {
+		return p.isNull(left)
 	}
-	negated, err := p.accept("NOT")
-	if err != nil {
-		return nil, err
-	}
-	switch {
-	case p.token.is("IN"):
+	switch negated := p.accept("NOT"); {
+	case p.accept("IN"):
 		return p.in(left, negated)
-	case p.token.is("LIKE"):
+	case p.accept("LIKE"):
 		return p.like(left, negated)
 	case negated:
-		return nil, p.unexpected("IN or LIKE behind NOT")
+		return p.unexpected("IN or LIKE behind NOT")
 	}
-	return left, nil
+	return left
 }
 
-func (p *parser) isNull(of *node, err error) (*node, error) {
-	if err != nil {
-		return nil, err
-	}
+func (p *parser) isNull(of *node) *node {
 	if !of.property() {
-		return nil, p.unexpected("a property in front of IS; what is calculated cannot be asked for NULL")
+		return p.unexpected("a property in front of IS; what is calculated cannot be asked for NULL")
 	}
-	not, err := p.accept("NOT")
-	if err != nil {
-		return nil, err
-	}
-	return &node{op: opIsNull, parts: []*node{of}, negated: not}, p.demand("NULL", "NULL")
+	negated := p.accept("NOT")
+	p.demand("NULL", "NULL")
+	return &node{op: opIsNull, parts: []*node{of}, negated: negated}
 }
 
-func (p *parser) in(left *node, negated bool) (*node, error) {
-	if err := p.next(); err != nil {
-		return nil, err
+func (p *parser) in(left *node, negated bool) *node {
+	p.demand("(", "( and a list of values")
+	n := &node{op: opIn, parts: []*node{left, p.value()}, negated: negated}
+	for p.accept(",") {
+		n.parts = append(n.parts, p.value())
 	}
-	if err := p.demand("(", "( and a list of values"); err != nil {
-		return nil, err
-	}
-	n := &node{op: opIn, parts: []*node{left}, negated: negated}
-	for {
-		value, err := p.value()
-		if err != nil {
-			return nil, err
-		}
-		n.parts = append(n.parts, value)
-		if more, err := p.accept(","); err != nil {
-			return nil, err
-		} else if !more {
-			return n, p.demand(")", "a comma or )")
-		}
-	}
+	p.demand(")", "a comma or )")
+	return n
 }
 
-func (p *parser) like(left *node, negated bool) (*node, error) {
-	if err := p.next(); err != nil {
-		return nil, err
-	}
+func (p *parser) like(left *node, negated bool) *node {
 	at := p.token.at
-	wanted, err := p.value()
-	if err != nil {
-		return nil, err
-	}
-	n := &node{op: opLike, parts: []*node{left, wanted}, negated: negated}
-	if found, err := p.accept("ESCAPE"); err != nil {
-		return nil, err
-	} else if found {
-		escape, err := p.value()
-		if err != nil {
-			return nil, err
-		}
-		n.parts = append(n.parts, escape)
+	n := &node{op: opLike, parts: []*node{left, p.value()}, negated: negated}
+	if p.accept("ESCAPE") {
+		n.parts = append(n.parts, p.value())
 	}
 	if problem := n.compilePattern(); problem != "" {
-		return nil, p.wrong(at, problem)
+		return p.stop(p.wrong(at, problem))
 	}
-	return n, nil
+	return n
 }
 
 // Arithmetic operators, by precedence.
@@ -224,132 +202,95 @@ var (
 	sums     = map[string]op{"+": opAdd, "-": opSubtract}
 )
 
-// arithmetic parses operands joined by operators of one precedence level. The result may be a parenthesized condition.
-func (p *parser) arithmetic(operators map[string]op) (*node, error) {
-	part := p.signed
-	if _, weak := operators["+"]; weak {
-		part = func() (*node, error) { return p.arithmetic(products) }
-	}
-	left, err := part()
-	for err == nil && p.token.kind == tokenSign {
+func (p *parser) sum() *node     { return p.arithmetic(sums, p.product) }
+func (p *parser) product() *node { return p.arithmetic(products, p.signed) }
+
+// arithmetic parses parts joined by operators of one precedence level. The result may be a parenthesized condition.
+func (p *parser) arithmetic(operators map[string]op, part func() *node) *node {
+	left := part()
+	for {
 		by, ok := operators[p.token.text]
-		if !ok {
-			return left, nil
+		if !ok || p.token.kind != tokenSign {
+			return left
 		}
 		if left.condition() {
-			return nil, p.unexpected(expectedJunction + ` or ")": nothing can be calculated with a condition`)
+			return p.unexpected(expectedJunction + ` or ")": nothing can be calculated with a condition`)
 		}
-		if err = p.next(); err != nil {
-			return nil, err
-		}
-		at := p.token.at
-		var right *node
-		if right, err = part(); err == nil && right.condition() {
-			err = p.wrong(at, expectedValue+"; this is a condition")
-		}
-		left = &node{op: by, parts: []*node{left, right}}
+		p.next()
+		left = &node{op: by, parts: []*node{left, p.demandValue(part)}}
 	}
-	return left, err
 }
 
 // value parses an expression that must not be a condition.
-func (p *parser) value() (*node, error) {
-	at := p.token.at
-	n, err := p.arithmetic(sums)
-	if err == nil && n.condition() {
-		err = p.wrong(at, expectedValue+"; this is a condition")
-	}
-	return n, err
-}
+func (p *parser) value() *node { return p.demandValue(p.sum) }
 
-func (p *parser) signed() (*node, error) {
-	by := opPlus
-	switch {
-	case p.token.is("-"):
-		by = opMinus
-	case !p.token.is("+"):
+func (p *parser) signed() *node {
+	if p.accept("+") {
+		return &node{op: opPlus, parts: []*node{p.demandValue(p.signed)}}
+	}
+	if !p.accept("-") {
 		return p.operand()
 	}
-	if err := p.next(); err != nil {
-		return nil, err
+	if t := p.token; t.beyondInt() {
+		p.next()
+		return constant(t.value)
 	}
-	if t := p.token; by == opMinus && t.beyondInt() {
-		return constant(t.value), p.next()
+	n := p.demandValue(p.signed)
+	if n.op == opConstant && n.name == "" && n.value.number() && n.value.num != math.MinInt64 {
+		return constant(n.value.negative()) // -5 is a constant, as it is printed
 	}
-	at := p.token.at
-	n, err := p.signed()
-	switch {
-	case err != nil:
-		return nil, err
-	case n.condition():
-		return nil, p.wrong(at, expectedValue+"; this is a condition")
-	case by == opMinus && n.op == opConstant && n.name == "" && n.value.number() && n.value.num != math.MinInt64:
-		return constant(n.value.negative()), nil // -5 is a constant, as it is printed
-	}
-	return &node{op: by, parts: []*node{n}}, nil
+	return &node{op: opMinus, parts: []*node{n}}
 }
 
 // operand reads a constant, a parameter, a property, a function, EXISTS or something in parentheses.
-func (p *parser) operand() (*node, error) {
+func (p *parser) operand() *node {
 	switch t := p.token; {
+	case t.beyondInt():
+		return p.unexpected("an integer of at most 9223372036854775807, or a decimal point")
 	case t.kind == tokenConstant:
-		if t.beyondInt() {
-			return nil, p.unexpected("an integer of at most 9223372036854775807, or a decimal point")
-		}
-		return constant(t.value), p.next()
+		p.next()
+		return constant(t.value)
 	case t.kind == tokenParameter:
 		return p.parameter()
-	case t.is("("):
+	case p.accept("("):
 		return p.parentheses()
-	case t.is("EXISTS"):
+	case p.accept("EXISTS"):
 		return p.exists()
-	case t.is("TRUE"), t.is("FALSE"):
-		return constant(Bool(t.is("TRUE"))), p.next()
-	case t.is("NULL"):
-		return constant(Null()), p.next()
+	case p.accept("TRUE"), p.accept("FALSE"):
+		return constant(Bool(t.is("TRUE")))
+	case p.accept("NULL"):
+		return constant(Null())
 	case t.kind == tokenName, t.kind == tokenWord && t.word() == "":
 		return p.propertyOrFunction()
 	}
-	return nil, p.unnamed(expectedValue)
+	return p.unnamed(expectedValue)
 }
 
-func (p *parser) parameter() (*node, error) {
-	v, known := p.parameters[p.token.text]
-	if !known {
-		names := slices.Sorted(maps.Keys(p.parameters))
-		if len(names) == 0 {
-			return nil, p.unexpected("a value; the rule has no parameters")
-		}
-		return nil, p.unexpected("one of the parameters @" + strings.Join(names, ", @"))
+func (p *parser) parameter() *node {
+	name := p.token.text
+	if v, known := p.parameters[name]; known {
+		p.next()
+		return &node{op: opConstant, value: v, name: name}
 	}
-	n := &node{op: opConstant, value: v, name: p.token.text}
-	return n, p.next()
+	if len(p.parameters) == 0 {
+		return p.unexpected("a value; the rule has no parameters")
+	}
+	return p.unexpected("one of the parameters @" + strings.Join(slices.Sorted(maps.Keys(p.parameters)), ", @"))
 }
 
-func (p *parser) parentheses() (*node, error) {
-	if err := p.next(); err != nil {
-		return nil, err
-	}
-	n, err := p.junction(opOr)
-	if err != nil {
-		return nil, err
-	}
+func (p *parser) parentheses() *node {
+	n := p.junction(opOr)
 	if n.condition() {
-		return n, p.demand(")", expectedJunction+` or ")"`)
+		p.demand(")", expectedJunction+` or ")"`)
+	} else {
+		p.demand(")", `an operator or ")"`)
 	}
-	return n, p.demand(")", `an operator or ")"`)
+	return n
 }
 
-func (p *parser) exists() (*node, error) {
-	if err := p.next(); err != nil {
-		return nil, err
-	}
-	if err := p.demand("(", "( and a property"); err != nil {
-		return nil, err
-	}
-	n, err := p.reference()
-	if err != nil {
-		return nil, err
-	}
-	return &node{op: opExists, parts: []*node{n}}, p.demand(")", ")")
+func (p *parser) exists() *node {
+	p.demand("(", "( and a property")
+	n := p.reference()
+	p.demand(")", ")")
+	return &node{op: opExists, parts: []*node{n}}
 }

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"parley/internal/text/english"
 )
 
-// unexpected is the error for the next token.
-func (p *parser) unexpected(expected string) error { return p.wrong(p.token.at, expected) }
+// unexpected stops with the syntax error for the next token.
+func (p *parser) unexpected(expected string) *node { return p.stop(p.wrong(p.token.at, expected)) }
 
-// unnamed returns the syntax error for the next token where a property name is allowed.
-func (p *parser) unnamed(expected string) error {
+// unnamed is unexpected where a property name is allowed.
+func (p *parser) unnamed(expected string) *node {
 	if word := p.token.word(); word != "" {
 		expected += "; a property of this name is written [" + p.token.text + "]"
 	}
@@ -41,7 +43,7 @@ func (s *source) refuse(at int, found, expected string) error {
 	if found == "" {
 		found = "the end"
 	} else {
-		found = `"` + first(found, longestShown) + `"`
+		found = `"` + english.FirstRunes(found, longestShown) + `"`
 	}
 	return &SyntaxError{Line: line, Column: column, Found: found, Expected: expected}
 }

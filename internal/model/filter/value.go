@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"parley/internal/text/english"
 	"parley/internal/text/timestamp"
 )
 
@@ -140,7 +141,7 @@ func (v Value) shown() string {
 		return v.kind.String()
 	}
 	head := v
-	head.text = first(v.text, longestShown)
+	head.text = english.FirstRunes(v.text, longestShown)
 	text := strings.TrimPrefix(head.String(), "bytes ")
 	if v.kind == KindString && strings.ContainsFunc(head.text, unprintable) {
 		text = strconv.Quote(head.text) // keep a sender's control characters off the terminal
@@ -153,17 +154,6 @@ func (v Value) shown() string {
 }
 
 func unprintable(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
-
-// first returns the first n characters of text.
-func first(text string, n int) string {
-	for i := range text {
-		if n == 0 {
-			return text[:i]
-		}
-		n--
-	}
-	return text
-}
 
 func (v Value) float() float64 {
 	if v.kind == KindInt {

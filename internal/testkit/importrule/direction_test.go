@@ -30,7 +30,7 @@ var layers = append([]layer{
 	{"internal/system/sleep", nil, "it only waits"},
 	{"internal/text/usertext", nil, "it only reads text"},
 	{"internal/model/cronspec", []string{"broker"}, "a pure rule of the broker in a package of its own"},
-	{"internal/model/filter", []string{"broker", "internal/text/timestamp"}, "a pure rule of the broker in a package of its own"},
+	{"internal/model/filter", []string{"broker", "internal/text/english", "internal/text/timestamp"}, "a pure rule of the broker in a package of its own"},
 	{"broker/internal/invariant", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"internal/text/near", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"internal/model/sbxml", []string{"broker", "internal/model/validate"}, "a pure rule of the broker in a package of its own"},

@@ -1,7 +1,7 @@
 // Package filter decides which messages a subscription gets, and what its rules change in them.
 //
 // A rule is a Filter and, if it has one, an Action. A Filter is an SQL condition (CompileSQL), a set of values that must all be equal
-// (CompileCorrelation), True or False. An SQL condition and an action may also read a JSON body (Message.SetBody). Route applies the rules of a subscription to a message.
+// (CompileCorrelation), or Everything. An SQL condition and an action may also read a JSON body (Message.SetBody). Route applies the rules of a subscription to a message.
 //
 // A condition has three verdicts. A property that a message does not have makes any expression that uses it Unknown, and only True selects a message:
 // color <> 'red' does not select one without a color. An evaluation error, such as an unknown system property, is a Failure, whose Reason becomes the

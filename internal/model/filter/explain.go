@@ -3,6 +3,7 @@ package filter
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -71,10 +72,8 @@ func (e *Explanation) explain(n *node, m *Message, depth int) Part {
 func (n *node) saw(m *Message, seen []Seen) []Seen {
 	if n.property() {
 		name := n.String()
-		for _, s := range seen {
-			if s.Name == name {
-				return seen
-			}
+		if slices.ContainsFunc(seen, func(s Seen) bool { return s.Name == name }) {
+			return seen
 		}
 		if v, err := n.evaluate(m); err == nil {
 			seen = append(seen, Seen{name, v})

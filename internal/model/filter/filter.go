@@ -37,9 +37,6 @@ func CompileSearch(text string, parameters map[string]Value) (*Filter, error) {
 // Everything is the filter that every message passes.
 func Everything() *Filter { return &Filter{&node{op: opAlways}} }
 
-// Nothing is the filter that no message passes.
-func Nothing() *Filter { return &Filter{&node{op: opNever}} }
-
 // Correlation lists values that a message must all match, in value and type: 2 is neither "2" nor 2.0, which are errors. Empty fields match anything.
 type Correlation struct {
 	ContentType, CorrelationID, Subject, MessageID, ReplyTo, ReplyToSessionID, SessionID, To string
@@ -53,21 +50,12 @@ func CompileCorrelation(c Correlation) (*Filter, error) {
 	same := func(property *node, v Value) {
 		root.parts = append(root.parts, &node{op: opSame, parts: []*node{property, constant(v)}})
 	}
-	for _, wanted := range []struct {
-		system System
-		value  string
-	}{
-		{ContentType, c.ContentType},
-		{CorrelationID, c.CorrelationID},
-		{Subject, c.Subject},
-		{MessageID, c.MessageID},
-		{ReplyTo, c.ReplyTo},
-		{ReplyToSessionID, c.ReplyToSessionID},
-		{SessionID, c.SessionID},
-		{To, c.To},
+	for s, wanted := range [...]string{
+		ContentType: c.ContentType, CorrelationID: c.CorrelationID, Subject: c.Subject, MessageID: c.MessageID, ReplyTo: c.ReplyTo,
+		ReplyToSessionID: c.ReplyToSessionID, SessionID: c.SessionID, To: c.To,
 	} {
-		if wanted.value != "" {
-			same(&node{op: opSystem, name: wanted.system.String(), system: wanted.system}, String(wanted.value))
+		if wanted != "" {
+			same(&node{op: opSystem, name: systemNames[s], system: System(s)}, String(wanted))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Properties)) {

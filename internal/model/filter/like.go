@@ -82,10 +82,7 @@ func (p *pattern) matches(text string) bool {
 	words := p.length/64 + 1
 	last, end := words-1, uint64(1)<<(p.length%64)
 	for at := 0; at < len(text); {
-		r, size := rune(text[at]), 1
-		if r >= utf8.RuneSelf {
-			r, size = utf8.DecodeRuneInString(text[at:])
-		}
+		r, size := utf8.DecodeRuneInString(text[at:])
 		takes := &p.takes[0]
 		if r != utf8.RuneError || size > 1 {
 			takes = &p.takes[p.class(r)]

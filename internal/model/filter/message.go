@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -26,10 +27,7 @@ type property struct {
 // Set adds a user property, or replaces the one with exactly that name. The missing (zero) Value removes it.
 func (m *Message) Set(name string, v Value) {
 	at, found := slices.BinarySearchFunc(m.user, property{key: strings.ToLower(name), name: name}, func(a, b property) int {
-		if order := strings.Compare(a.key, b.key); order != 0 {
-			return order
-		}
-		return strings.Compare(a.name, b.name)
+		return cmp.Or(strings.Compare(a.key, b.key), strings.Compare(a.name, b.name))
 	})
 	switch {
 	case found && v.kind == KindMissing:

@@ -2,10 +2,9 @@ package filter
 
 import (
 	"cmp"
-	"crypto/rand"
-	"fmt"
 	"strings"
 	"sync"
+	"uuid"
 )
 
 // op is what a node does with its parts.
@@ -28,8 +27,8 @@ const (
 	opExists
 	opSame // of a correlation filter: equal, and of one type
 	opAlways
-	opNever
-	lastCondition = opNever
+
+	lastCondition = opAlways
 )
 
 const (
@@ -51,7 +50,7 @@ const (
 
 var opSigns = [...]string{
 	opOr: "OR", opAnd: "AND", opNot: "NOT", opEqual: "=", opNotEqual: "<>", opLess: "<", opAtMost: "<=", opGreater: ">", opAtLeast: ">=",
-	opIn: "IN", opLike: "LIKE", opIsNull: "IS", opExists: "EXISTS", opSame: "=", opAlways: "1 = 1", opNever: "1 = 0",
+	opIn: "IN", opLike: "LIKE", opIsNull: "IS", opExists: "EXISTS", opSame: "=", opAlways: "1 = 1",
 	opAdd: "+", opSubtract: "-", opMultiply: "*", opDivide: "/", opRemainder: "%", opPlus: "+", opMinus: "-", opNewID: "newid()",
 }
 
@@ -113,8 +112,8 @@ func (n *node) judge(m *Message) (Verdict, error) {
 			return Unknown, n.mismatch(v, wanted)
 		}
 		return verdict(v.kind == wanted.kind && equal(v, wanted)), err
-	case opAlways, opNever:
-		return verdict(n.op == opAlways), nil
+	case opAlways:
+		return True, nil
 	}
 	return n.compareParts(m)
 }
@@ -260,7 +259,7 @@ func (n *node) evaluate(m *Message) (Value, error) {
 		}
 		return m.Get(name.text), nil
 	case opNewID:
-		return String(newID()), nil
+		return String(uuid.NewV4().String()), nil
 	}
 	return n.calculate(m)
 }
@@ -275,12 +274,4 @@ func (n *node) missingBrackets(m *Message, prefix string) error {
 		return fail(n, "write the name in brackets, as [%s]", n.spelling)
 	}
 	return nil
-}
-
-// newID is a random UUID.
-func newID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

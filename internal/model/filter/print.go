@@ -38,8 +38,6 @@ func (n *node) print(b *strings.Builder, least int) {
 		defer b.WriteByte(')')
 	}
 	switch n.op {
-	case opOr, opAnd:
-		n.printParts(b, n.parts, " "+n.op.sign()+" ", own+1)
 	case opNot:
 		b.WriteString("NOT ")
 		n.parts[0].print(b, own)
@@ -58,9 +56,9 @@ func (n *node) print(b *strings.Builder, least int) {
 		b.WriteByte(')')
 	case opConstant, opUser, opSystem, opBody:
 		b.WriteString(n.leaf())
-	case opNewID, opAlways, opNever:
+	case opNewID, opAlways:
 		b.WriteString(n.op.sign())
-	default:
+	default: // AND, OR or a comparison
 		n.printParts(b, n.parts, " "+n.op.sign()+" ", own+1)
 	}
 }

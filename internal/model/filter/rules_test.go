@@ -28,8 +28,12 @@ func action(t testing.TB, text string) *filter.Action {
 }
 
 func TestRU_2_filters_that_let_everything_or_nothing_pass(t *testing.T) {
+	nothing, err := filter.CompileSQL("1 = 0", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, m := range []*filter.Message{order(), {}} {
-		if got := letter(t, filter.Everything(), m) + letter(t, filter.Nothing(), m); got != "TF" {
+		if got := letter(t, filter.Everything(), m) + letter(t, nothing, m); got != "TF" {
 			t.Errorf("got %s, want TF", got)
 		}
 	}

@@ -23,7 +23,8 @@ func (s Schedule) Preview(now time.Time, n int) string {
 	form := "Mon 2006-01-02 15:04"
 	all := s.Coming(now, n)
 	for i := range all {
-		if all[i] = all[i].In(s.location()); all[i].Second() != 0 {
+		all[i] = all[i].In(s.zone)
+		if all[i].Second() != 0 {
 			form = "Mon 2006-01-02 15:04:05"
 		}
 	}
@@ -32,11 +33,4 @@ func (s Schedule) Preview(now time.Time, n int) string {
 		texts[i] = all[i].Format(form)
 	}
 	return strings.Join(texts, ", ") + " (" + s.Zone() + ")"
-}
-
-func (s Schedule) location() *time.Location {
-	if s.zone == nil {
-		return time.UTC
-	}
-	return s.zone
 }

@@ -57,8 +57,7 @@ func parse(spec, timeZone string, now time.Time) (Schedule, error) {
 	if err := checkText(spec); err != nil {
 		return Schedule{}, err
 	}
-	words := strings.Fields(spec)
-	name, words, err := splitZone(words, timeZone)
+	name, words, err := splitZone(strings.Fields(spec), timeZone)
 	if err != nil {
 		return Schedule{}, err
 	}

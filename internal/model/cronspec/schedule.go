@@ -1,6 +1,7 @@
 package cronspec
 
 import (
+	"cmp"
 	"math/bits"
 	"time"
 
@@ -23,12 +24,7 @@ type Schedule struct {
 func (s Schedule) String() string { return s.spec }
 
 // Zone returns the name of the IANA time zone the spec is read in, UTC when none was given.
-func (s Schedule) Zone() string {
-	if s.zone == nil {
-		return "UTC"
-	}
-	return s.zone.String()
-}
+func (s Schedule) Zone() string { return cmp.Or(s.zone, time.UTC).String() }
 
 // Next returns the first firing instant strictly after after, in UTC and on a whole second. It returns the zero time
 // when there is none, which for a Schedule made by Parse happens only beyond the year 9999. moved is true when the

@@ -1,6 +1,7 @@
 package cronspec
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"time"
@@ -28,10 +29,7 @@ func splitZone(words []string, timeZone string) (string, []string, error) {
 			name, words = value, words[1:]
 		}
 	}
-	if name == "" {
-		name = "UTC"
-	}
-	return name, words, nil
+	return cmp.Or(name, "UTC"), words, nil
 }
 
 // loadZone returns the named zone. It rejects the names whose meaning depends on the host's own files.

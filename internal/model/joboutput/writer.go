@@ -122,10 +122,7 @@ func (w *Writer) storeWithRetries(next broker.JobAppend) error {
 		if errors.Is(err, broker.ErrJobDataSize) { // readers see that it is truncated, and the job goes on
 			return nil
 		}
-		if !model.Unanswered(err) {
-			return err
-		}
-		if !sleep.For(w.ctx, retryInterval) {
+		if !model.Unanswered(err) || !sleep.For(w.ctx, retryInterval) {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"parley/internal/model/validate/wellformed"
+	"parley/internal/text/usertext"
 )
 
 // schemaNamespace is that of XML Schema itself.
@@ -117,11 +118,7 @@ func (c *collection) addEntry(order []string, groups map[string][]string, homes 
 
 // readSchema reads what the collection must know of a document, which is known to be well-formed.
 func readSchema(schema []byte, models *models) (document, error) {
-	mark := []byte("\uFEFF")
-	skip := 0
-	if bytes.HasPrefix(schema, mark) {
-		skip = len(mark)
-	}
+	skip := len(schema) - len(usertext.TrimMark(schema))
 	decoder := xml.NewDecoder(bytes.NewReader(schema[skip:]))
 	var d document
 	for depth := 0; ; {
@@ -201,8 +198,6 @@ func rewrite(schema []byte, d document, homes map[string]string) ([]byte, error)
 // attribute escapes a text for an attribute in double quotes.
 func attribute(text string) string {
 	var b strings.Builder
-	if err := xml.EscapeText(&b, []byte(text)); err != nil {
-		return "" // a strings.Builder takes every write
-	}
+	_ = xml.EscapeText(&b, []byte(text)) // a strings.Builder takes every write
 	return b.String()
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"iter"
+	"maps"
+	"slices"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
@@ -105,13 +108,7 @@ func (m *meter) charge(p *price, v any) {
 		m.spend(p.fixed + p.beside + len(v)/16)
 	case []any:
 		m.spend(p.fixed + p.beside*(1+len(v)/8) + len(v)*p.below)
-		m.members(p, len(v), func(yield func(any) bool) {
-			for _, item := range v {
-				if !yield(item) {
-					return
-				}
-			}
-		})
+		m.members(p, slices.Values(v))
 	case map[string]any:
 		m.spend(p.fixed + p.beside*(1+len(v)/8) + len(v)*p.below)
 		if p.names > 0 {
@@ -119,21 +116,15 @@ func (m *meter) charge(p *price, v any) {
 				m.spend(len(name) * p.names / 64)
 			}
 		}
-		m.members(p, len(v), func(yield func(any) bool) {
-			for _, member := range v {
-				if !yield(member) {
-					return
-				}
-			}
-		})
+		m.members(p, maps.Values(v))
 	default:
 		m.spend(p.fixed + p.beside)
 	}
 }
 
 // members charges for the library's setup work for each member, before it applies that member's schema.
-func (m *meter) members(p *price, n int, all func(func(any) bool)) {
-	if !p.prepares || n == 0 {
+func (m *meter) members(p *price, all iter.Seq[any]) {
+	if !p.prepares {
 		return
 	}
 	for member := range all {

@@ -2,6 +2,8 @@ package validate
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
@@ -98,9 +100,7 @@ func beside(s *jsonschema.Schema) []*jsonschema.Schema {
 	all = appendSchemas(all, s.AllOf...)
 	all = appendSchemas(all, s.AnyOf...)
 	all = appendSchemas(all, s.OneOf...)
-	for _, other := range s.DependentSchemas {
-		all = append(all, other)
-	}
+	all = slices.AppendSeq(all, maps.Values(s.DependentSchemas))
 	for _, dependency := range s.Dependencies {
 		all = appendAny(all, dependency)
 	}
@@ -111,12 +111,8 @@ func beside(s *jsonschema.Schema) []*jsonschema.Schema {
 func below(s *jsonschema.Schema) []*jsonschema.Schema {
 	all := appendSchemas(nil, s.PropertyNames, s.UnevaluatedProperties, s.Contains, s.Items2020, s.UnevaluatedItems)
 	all = appendSchemas(all, s.PrefixItems...)
-	for _, other := range s.Properties {
-		all = append(all, other)
-	}
-	for _, other := range s.PatternProperties {
-		all = append(all, other)
-	}
+	all = slices.AppendSeq(all, maps.Values(s.Properties))
+	all = slices.AppendSeq(all, maps.Values(s.PatternProperties))
 	all = appendAny(all, s.AdditionalProperties)
 	all = appendAny(all, s.AdditionalItems)
 	return appendAny(all, s.Items)

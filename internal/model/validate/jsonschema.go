@@ -168,8 +168,7 @@ func (c *compiled) apply(ctx context.Context, value any, size, depth int) error 
 
 // firstWrong returns err or, for an invalid schema, only its first problem.
 func firstWrong(err error) error {
-	var wrong *jsonschema.SchemaValidationError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*jsonschema.SchemaValidationError](err); ok {
 		return firstMismatch(wrong.Err)
 	}
 	return err
@@ -177,8 +176,8 @@ func firstWrong(err error) error {
 
 // firstMismatch converts the library's first error to an *Error.
 func firstMismatch(err error) error {
-	var mismatch *jsonschema.ValidationError
-	if !errors.As(err, &mismatch) {
+	mismatch, ok := errors.AsType[*jsonschema.ValidationError](err)
+	if !ok {
 		return &Error{Kind: JSONSchema, Reason: fmt.Sprintf("the body does not match the schema (%v)", err)}
 	}
 	for len(mismatch.Causes) > 0 {

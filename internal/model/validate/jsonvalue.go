@@ -2,6 +2,7 @@ package validate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -68,12 +69,7 @@ func checkNumbers(value any) (depth int, bad place) {
 }
 
 // whole formats a JSON pointer so that the empty one, which means the whole document, is visible.
-func whole(pointer string) string {
-	if pointer == "" {
-		return "/"
-	}
-	return pointer
-}
+func whole(pointer string) string { return cmp.Or(pointer, "/") }
 
 // pointerEscape writes a member's name as a token of a JSON pointer.
 var pointerEscape = strings.NewReplacer("~", "~0", "/", "~1")

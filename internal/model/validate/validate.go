@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,9 +91,7 @@ func quick(check func(body []byte) *Error) checkFunc {
 // Compile makes the validator of a kind; the empty kind is none. Only valid_xml and json_schema take schemas, at least
 // one. Errors wrap ErrKind, ErrSchema or ErrNoXMLSchema. The schemas are not kept.
 func Compile(kind string, schemas [][]byte) (Validator, error) {
-	if kind == "" {
-		kind = None
-	}
+	kind = cmp.Or(kind, None)
 	v := Validator{kind: kind}
 	if err := checkSchemas(kind, schemas); err != nil {
 		return Validator{}, err
@@ -147,12 +146,7 @@ func checkSchemas(kind string, schemas [][]byte) error {
 }
 
 // Kind returns the kind the validator was compiled for.
-func (v Validator) Kind() string {
-	if v.kind == "" {
-		return None
-	}
-	return v.kind
-}
+func (v Validator) Kind() string { return cmp.Or(v.kind, None) }
 
 // Letter returns what a queue shows in its column validation: N, E or X.
 func (v Validator) Letter() string {

@@ -18,15 +18,7 @@ func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\
 
 // isChar reports whether XML 1.0 allows r in a document.
 func isChar(r rune) bool {
-	switch {
-	case r < 0x20:
-		return r == '\t' || r == '\n' || r == '\r'
-	case r <= 0xD7FF:
-		return true
-	case r >= 0xE000 && r <= 0xFFFD:
-		return true
-	}
-	return r >= 0x10000 && r <= 0x10FFFF
+	return r == '\t' || r == '\n' || r == '\r' || 0x20 <= r && r <= 0xD7FF || 0xE000 <= r && r <= 0xFFFD || 0x10000 <= r && r <= 0x10FFFF
 }
 
 // beginsName reports whether the first character of a name may begin one.
@@ -48,10 +40,7 @@ func isReference(text string) bool {
 // xmlCharacters rejects the characters XML forbids everywhere, also in comments, where the decoder does not look.
 func xmlCharacters(body []byte) error {
 	for i := 0; i < len(body); {
-		r, size := rune(body[i]), 1
-		if r >= utf8.RuneSelf {
-			r, size = utf8.DecodeRune(body[i:])
-		}
+		r, size := utf8.DecodeRune(body[i:])
 		if !isChar(r) {
 			return errorAt(formatXML, body, i, "character U+%04X is not allowed in XML", r)
 		}

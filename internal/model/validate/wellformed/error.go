@@ -30,10 +30,6 @@ func errorAt(format string, body []byte, offset int, reason string, args ...any)
 // badUTF8 returns the offset of the first byte that is not UTF-8, or -1.
 func badUTF8(body []byte) int {
 	for i := 0; i < len(body); {
-		if body[i] < utf8.RuneSelf {
-			i++
-			continue
-		}
 		r, size := utf8.DecodeRune(body[i:])
 		if r == utf8.RuneError && size == 1 {
 			return i

@@ -98,7 +98,7 @@ func (d *document) token() (done bool, err error) {
 	case xml.EndElement:
 		return false, d.endElement(t)
 	case xml.CharData:
-		return false, d.text(t)
+		return false, d.text()
 	case xml.ProcInst:
 		return false, d.instruction(t)
 	}
@@ -114,12 +114,10 @@ func (d *document) isDirective() bool {
 
 // decoderError keeps our own error, and gives the decoder's the position it stopped at.
 func (d *document) decoderError(err error) error {
-	var own *Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		return own
 	}
-	var syntax *xml.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
 		return d.fail(d.end, "%s", syntax.Msg)
 	}
 	return d.fail(d.end, "%s", strings.TrimPrefix(err.Error(), "xml: "))
@@ -137,7 +135,7 @@ func (d *document) finish() error {
 }
 
 // text checks character data, CDATA sections included.
-func (d *document) text(data xml.CharData) error {
+func (d *document) text() error {
 	section := bytes.HasPrefix(d.raw(), []byte("<![CDATA["))
 	if len(d.open) == 0 && (section || len(bytes.Trim(d.raw(), " \t\r\n")) > 0) {
 		return d.fail(d.start, "text outside the root element")

@@ -163,7 +163,8 @@ func (b *Broker) DialogArchive() *archive.Archive { return b.archive }
 // BulkState returns the store of bulk actions. It is meant for package admin, which has their use cases.
 func (b *Broker) BulkState() bulkstate.Store { return bulkstate.New(b.conn) }
 
-// ReadHistory implements model.History.
+// ReadHistory returns the latest r.Points points at r.Step, which must be a step of model.HistoryResolutions (ErrInvalid). Unknown queues have
+// no traffic, and a queue that was deleted and created again starts without any.
 func (b *Broker) ReadHistory(ctx context.Context, r model.HistoryResolution, queues ...string) (broker.TrafficHistory, error) {
 	return b.trafficHistory.Read(ctx, r, queues)
 }

@@ -21,7 +21,7 @@ func (b *Broker) ReportJobs(ctx context.Context, queue string, reports []model.J
 	return b.jobStore.ReportJobs(ctx, queue, reports)
 }
 
-// ForceCancelJob implements model.Workflows.
+// ForceCancelJob is CancelJob without a workflow's undo steps.
 func (b *Broker) ForceCancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error) {
 	return b.jobStore.CancelJob(ctx, queue, id, uid, true)
 }

@@ -3,8 +3,6 @@ package model
 import (
 	"context"
 	"time"
-
-	"parley/broker"
 )
 
 // ActivityEntry is one entry of an activity log, a capped list of diagnostics such as a plugin's log. No queue depends on an activity log.
@@ -54,9 +52,6 @@ type History interface {
 	// RecordHistory takes the sample of the current HistoryInterval, unless a client already has. Any number of clients may call it. Call it
 	// about once a second: between samples it makes no call to the store.
 	RecordHistory(ctx context.Context) error
-	// ReadHistory returns the latest r.Points points at r.Step, which must be a step of HistoryResolutions (ErrInvalid). Unknown queues have
-	// no traffic, and a queue that was deleted and created again starts without any.
-	ReadHistory(ctx context.Context, r HistoryResolution, queues ...string) (broker.TrafficHistory, error)
 }
 
 // The kinds of Step.

@@ -98,15 +98,13 @@ type OpenBreakers struct {
 	Reason      string    `json:"reason"` // its last failure
 }
 
-// Hosts is where hosts publish their queue monitors and operators read them.
+// Hosts is where hosts publish their queue monitors.
 type Hosts interface {
 	// PublishHost merges h's monitors into those stored for the host, and keeps all of them for ttl. With no monitors it only
 	// renews the ttl, or registers the host.
 	PublishHost(ctx context.Context, h HostReport, ttl time.Duration) error
 	// ForgetHost removes what the host of that name published. It is no error when there is nothing.
 	ForgetHost(ctx context.Context, name string) error
-	// ListHosts returns every host that published within its ttl, sorted by name, their monitors sorted by queue.
-	ListHosts(ctx context.Context) ([]HostReport, error)
 }
 
 // CircuitChange says that a plugin's circuit breaker for one destination opened or closed on a host.

@@ -107,19 +107,11 @@ type HeldVersion struct {
 	Jobs   int64  `json:"-"` // unfinished workflows that are pinned to it
 }
 
-// Workflows stores the journals of workflows, and the versions that they are pinned to. Jobs are named as in Jobs.
+// Workflows stores the signals of workflows, and the versions that they are pinned to. Jobs are named as in Jobs.
 type Workflows interface {
-	// ReadJournal returns a job's pages, starting at index first. If mail is true, it also returns the job's oldest mail. It returns ErrUnknownJob if
-	// the job has no journal.
-	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (JournalPart, error)
 	// SignalJob stores a signal until the job awaits it. It returns ErrJobStatus if the job has ended, ErrJobDataSize if the job has no room for the
 	// signal, and ErrQuota if its queue has none.
 	SignalJob(ctx context.Context, queue, id, uid string, signal broker.JobSignal) (broker.Job, error)
-	// ForceCancelJob is Jobs.CancelJob without a workflow's undo steps.
-	ForceCancelJob(ctx context.Context, queue, id, uid string) (broker.Job, error)
-	// PinJob moves a workflow to a held version, if it is idle and still at position. Otherwise it reports false, and the job's next delivery tries the
-	// current version. It returns ErrJobStatus if the job has ended.
-	PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error)
 	// HoldVersion keeps a stored module for an hour, and then for as long as workflows of its queue are pinned to it. ErrUnknownModule.
 	HoldVersion(ctx context.Context, version HeldVersion) error
 	// HeldVersions returns the held versions of all queues.

@@ -54,7 +54,7 @@ type Command struct {
 // New returns an empty journal for a job.
 func New(jobID string) *Journal { return &Journal{JobID: jobID} }
 
-// Position identifies the commit up to which j was read, for model.Workflows.PinJob.
+// Position identifies the commit up to which j was read, for the store's PinJob.
 func (j *Journal) Position() string { return j.Head.Position }
 
 // Command returns the entry of command n, counted from 1.

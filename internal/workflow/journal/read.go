@@ -7,9 +7,10 @@ import (
 	"parley/internal/model"
 )
 
-// Store is the part of model.Workflows that has the journals.
+// Store has the journals.
 type Store interface {
-	// ReadJournal is as in model.Workflows.
+	// ReadJournal returns a job's pages, starting at index first. If mail is true, it also returns the job's oldest mail. It returns ErrUnknownJob if
+	// the job has no journal.
 	ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (model.JournalPart, error)
 }
 

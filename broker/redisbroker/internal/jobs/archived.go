@@ -102,7 +102,7 @@ func (a *Archived) Row() jobhistory.Row {
 	return row
 }
 
-// ReadJournal is as in model.Workflows.
+// ReadJournal is as in Jobs.
 func (a *Archived) ReadJournal(_ context.Context, _, _ string, first int, _ bool) (part model.JournalPart, err error) {
 	if json.Unmarshal([]byte(a.fields[archivedHead]), &part.JournalHead) != nil {
 		return part, broker.ErrUnknownJob.With("the history has no journal of job %q, because jobs.keep_input was off", a.Job.ID)

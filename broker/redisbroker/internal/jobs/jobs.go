@@ -117,7 +117,7 @@ func (js *Jobs) ListJobs(ctx context.Context, queue string, status broker.JobSta
 	}
 }
 
-// CancelJob implements model.Jobs and model.Workflows. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
+// CancelJob implements model.Jobs. It finds the uid first, so that a repeated call cannot hit a later job with the same id.
 func (js *Jobs) CancelJob(ctx context.Context, queue, id, uid string, force bool) (broker.Job, error) {
 	job, err := js.Job(ctx, queue, id, uid)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // mailPerRead bounds what one commit moves from the mail to the journal.
 const mailPerRead = 500
 
-// ReadJournal implements model.Workflows.
+// ReadJournal implements journal.Store.
 func (js *Jobs) ReadJournal(ctx context.Context, queue, uid string, first int, mail bool) (part model.JournalPart, err error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {
@@ -97,7 +97,8 @@ func (js *Jobs) SignalJob(ctx context.Context, queue, id, uid string, signal bro
 	return job, nil
 }
 
-// PinJob implements model.Workflows.
+// PinJob moves a workflow to a held version, if it is idle and still at position. Otherwise it reports false, and the job's next delivery tries the
+// current version. It returns ErrJobStatus if the job has ended.
 func (js *Jobs) PinJob(ctx context.Context, queue, uid, position, digest string) (bool, error) {
 	meta, err := js.metaOf(ctx, queue)
 	if err != nil {

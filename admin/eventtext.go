@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,44 +24,34 @@ var eventTexts = map[string]func(eventFields) string{
 		}
 		return fmt.Sprintf("off: message %d failed, the %s failure in a row, last: %s", f.number("sequence_number"), ordinal(f.number("rollbacks")), cmp.Or(f.text("last_error"), "-"))
 	},
-	"queue_enabled": func(f eventFields) string { return "active again" + f.by() + ", was " + f.text("before") },
-	"queue_filling": func(f eventFields) string {
-		return fmt.Sprintf("fills up: %d of %d bytes", f.number("bytes"), f.number("max_size"))
-	},
+	"queue_enabled": sentence("active again$by, was $before"),
+	"queue_filling": sentence("fills up: ${bytes:number} of ${max_size:number} bytes"),
 	"held_back": func(f eventFields) string {
 		if f.text("reason") == bottleneck.MemoryShare {
 			return "held back by memory_share, for what it keeps in " + f.text("target")
 		}
 		return "held back by " + f.text("reason") + ", for its sends to " + f.text("target")
 	},
-	"queue_deleted": func(f eventFields) string { return "deleted with " + f.count("messages", "message") + f.by() },
-	"definition_altered": func(f eventFields) string {
-		return f.text("kind") + " " + f.text("name") + " altered" + f.by() + ": " + f.text("detail")
-	},
-	"definition_removed": func(f eventFields) string { return f.text("kind") + " " + f.text("name") + " removed" + f.by() },
-	"schedule_paused":    func(f eventFields) string { return "schedule " + f.text("name") + " paused" + f.by() },
-	"schedule_resumed":   func(f eventFields) string { return "schedule " + f.text("name") + " resumed" + f.by() },
-	"schedule_run":       func(f eventFields) string { return "schedule " + f.text("name") + " run" + f.by() },
+	"queue_deleted":      sentence("deleted with ${messages:message}$by"),
+	"definition_altered": sentence("$kind $name altered$by: $detail"),
+	"definition_removed": sentence("$kind $name removed$by"),
+	"schedule_paused":    sentence("schedule $name paused$by"),
+	"schedule_resumed":   sentence("schedule $name resumed$by"),
+	"schedule_run":       sentence("schedule $name run$by"),
 	"schedule_missed": func(f eventFields) string {
 		if f.has("conversation_handle") {
 			return "the timer of " + f.owner() + " missed " + f.count("runs", "run")
 		}
 		return "schedule " + f.text("name") + " missed " + f.count("runs", "run")
 	},
-	"token_created": func(f eventFields) string {
-		return "token " + f.text("name") + " created with role " + f.text("role") + f.by()
-	},
-	"logged_in":     func(f eventFields) string { return f.text("name") + " logged in with role " + f.text("role") },
-	"logged_out":    func(f eventFields) string { return f.text("name") + " logged out" + f.by() },
-	"api_change":    func(f eventFields) string { return f.text("operation") + " at " + f.text("path") + f.by() },
-	"token_rotated": func(f eventFields) string { return "token " + f.text("name") + " rotated" + f.by() },
-	"token_narrowed": func(f eventFields) string {
-		return "token " + f.text("name") + " lost the name of something deleted" + f.by()
-	},
-	"token_revoked": func(f eventFields) string { return "token " + f.text("name") + " revoked" + f.by() },
-	"plugin_deployed": func(f eventFields) string {
-		return "plugin " + f.text("plugin") + " runs version " + f.digest("digest") + f.ofRelease("release") + f.by() + ", before " + f.digest("before") + f.ofRelease("before_release")
-	},
+	"token_created":   sentence("token $name created with role $role$by"),
+	"logged_in":       sentence("$name logged in with role $role"),
+	"logged_out":      sentence("$name logged out$by"),
+	"api_change":      sentence("$operation at $path$by"),
+	"token_rotated":   sentence("token $name rotated$by"),
+	"token_narrowed":  sentence("token $name lost the name of something deleted$by"),
+	"token_revoked":   sentence("token $name revoked$by"),
+	"plugin_deployed": sentence("plugin $plugin runs version ${digest:digest}${release:release}$by, before ${before:digest}${before_release:release}"),
 	"plugin_configured": func(f eventFields) string {
 		text := "the plan, config values or secrets of plugin " + f.text("plugin") + " changed" + f.by()
 		if f.has("plan") {
@@ -68,10 +59,8 @@ var eventTexts = map[string]func(eventFields) string{
 		}
 		return text
 	},
-	"plugin_deleted": func(f eventFields) string { return "plugin " + f.text("plugin") + " deleted" + f.by() },
-	"plugin_staged": func(f eventFields) string {
-		return "plugin " + f.text("plugin") + " has version " + f.digest("digest") + " staged, without work" + f.by()
-	},
+	"plugin_deleted": sentence("plugin $plugin deleted$by"),
+	"plugin_staged":  sentence("plugin $plugin has version ${digest:digest} staged, without work$by"),
 	"plugin_tried": func(f eventFields) string {
 		as := "shadow"
 		if share, _ := strconv.ParseFloat(f.text("share"), 64); share > 0 {
@@ -86,47 +75,23 @@ var eventTexts = map[string]func(eventFields) string{
 		return fmt.Sprintf("the canary %s of plugin %s was aborted: %d of %d failed, and %d of %d of version %s", f.digest("digest"), f.text("plugin"), f.number("failed"),
 			f.number("units"), f.number("kept_failed"), f.number("kept_units"), f.digest("kept"))
 	},
-	"plugin_refused": func(f eventFields) string {
-		return fmt.Sprintf("host %s keeps version %s of plugin %s, since %s does not run there: %s", f.text("client"), f.digest("kept"), f.text("plugin"), f.digest("digest"), f.text("reason"))
-	},
-	"circuit_opened": func(f eventFields) string {
-		return fmt.Sprintf("plugin %s on %s stopped calling %s: %s", f.text("plugin"), f.text("client"), f.text("destination"), f.text("reason"))
-	},
-	"circuit_closed": func(f eventFields) string {
-		return fmt.Sprintf("plugin %s on %s calls %s again", f.text("plugin"), f.text("client"), f.text("destination"))
-	},
-	"purged": func(f eventFields) string {
-		return f.count("messages", "message") + " of " + f.text("path") + " deleted" + f.by()
-	},
-	"dead_letters_forgotten": func(f eventFields) string {
-		return f.count("messages", "dead letter") + " deleted: dead_letter_retention expired"
-	},
-	"server_changed": func(eventFields) string {
-		return "Redis has restarted or failed over; its last starts, signals and cancels may be lost"
-	},
-	"job_lost": func(f eventFields) string {
-		return "job " + f.text("message_id") + " is lost, after a step had committed"
-	},
-	"job_rerun": func(f eventFields) string { return "job " + f.text("message_id") + " rerun" + f.by() },
-	"conversation_forgotten": func(f eventFields) string {
-		return "conversation " + f.text("handle") + " erased from the archive" + f.by()
-	},
-	"job_forgotten": func(f eventFields) string { return "the job with the uid " + f.text("job_uid") + " erased" + f.by() },
-	"history_gap": func(f eventFields) string {
-		return fmt.Sprintf("finished jobs that the history lacks: %d", f.number("count"))
-	},
-	"job_cancelled":       func(f eventFields) string { return "job " + f.text("message_id") + " cancelled" + f.by() },
-	"maintenance_blocked": func(f eventFields) string { return f.text("task") + " is blocked: " + f.text("reason") },
-	"maintenance_resumed": func(f eventFields) string { return f.text("task") + " is no longer blocked" },
-	"message_deleted": func(f eventFields) string {
-		return fmt.Sprintf("message %d of %s deleted", f.number("sequence_number"), f.text("path")) + f.by()
-	},
-	"message_edited": func(f eventFields) string {
-		return fmt.Sprintf("message %d edited: replaced by message %d", f.number("sequence_number"), f.number("new_sequence_number")) + f.by()
-	},
-	"message_dead_lettered": func(f eventFields) string {
-		return fmt.Sprintf("message %d dead-lettered", f.number("sequence_number")) + f.by()
-	},
+	"plugin_refused":         sentence("host $client keeps version ${kept:digest} of plugin $plugin, since ${digest:digest} does not run there: $reason"),
+	"circuit_opened":         sentence("plugin $plugin on $client stopped calling $destination: $reason"),
+	"circuit_closed":         sentence("plugin $plugin on $client calls $destination again"),
+	"purged":                 sentence("${messages:message} of $path deleted$by"),
+	"dead_letters_forgotten": sentence("${messages:dead letter} deleted: dead_letter_retention expired"),
+	"server_changed":         sentence("Redis has restarted or failed over; its last starts, signals and cancels may be lost"),
+	"job_lost":               sentence("job $message_id is lost, after a step had committed"),
+	"job_rerun":              sentence("job $message_id rerun$by"),
+	"conversation_forgotten": sentence("conversation $handle erased from the archive$by"),
+	"job_forgotten":          sentence("the job with the uid $job_uid erased$by"),
+	"history_gap":            sentence("finished jobs that the history lacks: ${count:number}"),
+	"job_cancelled":          sentence("job $message_id cancelled$by"),
+	"maintenance_blocked":    sentence("$task is blocked: $reason"),
+	"maintenance_resumed":    sentence("$task is no longer blocked"),
+	"message_deleted":        sentence("message ${sequence_number:number} of $path deleted$by"),
+	"message_edited":         sentence("message ${sequence_number:number} edited: replaced by message ${new_sequence_number:number}$by"),
+	"message_dead_lettered":  sentence("message ${sequence_number:number} dead-lettered$by"),
 	"dead_letters": func(f eventFields) string {
 		reason := "no reason given"
 		if f.has("reason") {
@@ -141,54 +106,49 @@ var eventTexts = map[string]func(eventFields) string{
 	"resubmitted": func(f eventFields) string {
 		return f.count("messages", "dead letter") + " resubmitted" + f.by() + f.maybe(", first %d", "sequence_number")
 	},
-	"host_lost": hostLostText,
-	"ghost_reader": func(f eventFields) string {
-		return f.count("messages", "message") + " of " + f.text("path") + " released without counting an attempt: no live owner for " + f.text("reader")
-	},
-	"ghost_lock": func(f eventFields) string {
-		return "the lock of " + f.owner() + " in " + f.text("path") + " is free again, with " + f.count("messages", "message") + " that waited: no live owner for " + f.text("reader")
-	},
-	"stream_lost": func(f eventFields) string {
-		return "a stream or its group was lost and recreated with " + f.count("messages", "message")
-	},
-	"entries_lost": func(f eventFields) string {
-		return fmt.Sprintf("message %d is gone from Redis", f.number("sequence_number"))
-	},
-	"messages_lost": func(f eventFields) string {
-		return fmt.Sprintf("messages %d to %d of %s were lost on the way: Redis lost its last writes", f.number("from"), f.number("to"), f.owner())
-	},
-	"sequence_repeated": func(f eventFields) string {
-		return fmt.Sprintf("message %d of %s came with a number that was given before, and is dropped: Redis lost the sender's last writes", f.number("message_sequence_number"), f.owner())
-	},
-	"transmission_repeats": func(f eventFields) string {
-		return "what waits for " + f.text("target") + " is sent again: Redis lost its last writes"
-	},
-	"settled_unheld": func(f eventFields) string {
-		return f.count("messages", "message") + " settled that " + f.text("reader") + " did not hold; the counters were set right"
-	},
-	"conversation_cleaned": func(f eventFields) string { return f.owner() + " was ended WITH CLEANUP" },
-	"effect_dropped": func(f eventFields) string {
-		return "the committed effect " + f.text("effect") + " on " + f.owner() + " had become impossible (" + f.text("reason") + ")"
-	},
-	"fence_lifted": func(f eventFields) string { return "the queues no longer wait for database " + f.text("database") },
-	"receipts_lost": func(f eventFields) string {
-		return "Redis has lost effects that database " + f.text("database") + " committed up to " + f.text("until")
-	},
-	"conversation_parked": func(f eventFields) string {
-		return fmt.Sprintf("%s is parked behind dead letter %d", f.owner(), f.number("sequence_number"))
-	},
-	"queue_activation": func(f eventFields) string {
-		return f.count("ready", "message") + " ready and nobody receives: a reader is needed"
-	},
-	"repaired": func(f eventFields) string {
-		return "audit --repair made " + f.count("steps", "repair") + " in the " + f.text("entity")
-	},
-	"replica_lost": func(f eventFields) string {
-		return fmt.Sprintf("%d of %s of %s still confirm writes: a failover may lose sends", f.number("confirmed"), english.Plural(int(f.number("wanted")), "replica"), f.text("server"))
-	},
-	"not_durable": func(f eventFields) string {
-		return fmt.Sprintf("%d of %s confirmed a turn: a failover may undo it", f.number("confirmed"), english.Plural(int(f.number("wanted")), "replica"))
-	},
+	"host_lost":            hostLostText,
+	"ghost_reader":         sentence("${messages:message} of $path released without counting an attempt: no live owner for $reader"),
+	"ghost_lock":           sentence("the lock of $owner in $path is free again, with ${messages:message} that waited: no live owner for $reader"),
+	"stream_lost":          sentence("a stream or its group was lost and recreated with ${messages:message}"),
+	"entries_lost":         sentence("message ${sequence_number:number} is gone from Redis"),
+	"messages_lost":        sentence("messages ${from:number} to ${to:number} of $owner were lost on the way: Redis lost its last writes"),
+	"sequence_repeated":    sentence("message ${message_sequence_number:number} of $owner came with a number that was given before, and is dropped: Redis lost the sender's last writes"),
+	"transmission_repeats": sentence("what waits for $target is sent again: Redis lost its last writes"),
+	"settled_unheld":       sentence("${messages:message} settled that $reader did not hold; the counters were set right"),
+	"conversation_cleaned": sentence("$owner was ended WITH CLEANUP"),
+	"effect_dropped":       sentence("the committed effect $effect on $owner had become impossible ($reason)"),
+	"fence_lifted":         sentence("the queues no longer wait for database $database"),
+	"receipts_lost":        sentence("Redis has lost effects that database $database committed up to $until"),
+	"conversation_parked":  sentence("$owner is parked behind dead letter ${sequence_number:number}"),
+	"queue_activation":     sentence("${ready:message} ready and nobody receives: a reader is needed"),
+	"repaired":             sentence("audit --repair made ${steps:repair} in the $entity"),
+	"replica_lost":         sentence("${confirmed:number} of ${wanted:replica} of $server still confirm writes: a failover may lose sends"),
+	"not_durable":          sentence("${confirmed:number} of ${wanted:replica} confirmed a turn: a failover may undo it"),
+}
+
+// sentence fills the placeholders of pattern: $FIELD is its text, and ${FIELD:NOUN} a count such as "2 messages". $by, $owner, ${FIELD:number},
+// ${FIELD:digest} and ${FIELD:release} call the methods of eventFields with those names.
+func sentence(pattern string) func(eventFields) string {
+	return func(f eventFields) string { return os.Expand(pattern, f.fill) }
+}
+
+func (f eventFields) fill(placeholder string) string {
+	switch name, form, _ := strings.Cut(placeholder, ":"); {
+	case name == "by":
+		return f.by()
+	case name == "owner":
+		return f.owner()
+	case form == "":
+		return f.text(name)
+	case form == "number":
+		return strconv.FormatInt(f.number(name), 10)
+	case form == "digest":
+		return f.digest(name)
+	case form == "release":
+		return f.release(name)
+	default:
+		return f.count(name, form)
+	}
 }
 
 // hostLostText says what a host held when it died, and how much of that counts
@@ -303,7 +263,7 @@ func EventText(e *broker.Event) string {
 // EventTypes returns the types of all events, sorted.
 func EventTypes() []string { return slices.Sorted(maps.Keys(eventTexts)) }
 
-func (f eventFields) ofRelease(key string) string {
+func (f eventFields) release(key string) string {
 	if !f.has(key) {
 		return ""
 	}

@@ -31,13 +31,18 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 	case f.Empty():
 		return defs, nil, broker.ErrInvalid.With("the document defines no entities: give it a list such as queues")
 	}
-	defs, err = f.Resolve(ctx, a.broker)
+	known, err := a.broker.Defined(ctx)
 	if err != nil {
 		return defs, nil, err
 	}
+	if defs, err = f.Definitions(known.HasService); err != nil {
+		return defs, nil, err
+	}
+	if err := f.CheckUses(&defs, &known); err != nil {
+		return defs, nil, err
+	}
 	defs.Origin.Prune = prune
-	known, err := a.broker.Defined(ctx)
-	if err == nil && prune {
+	if prune {
 		err = f.CheckPrune(&known, func() ([]api.Change, error) { return a.PreviewApply(ctx, defs) })
 	}
 	warnings = append(f.Warnings(), ineffective.Settings(ctx, f, &known, a.Hosts, a.Workers)...)
@@ -48,8 +53,8 @@ func (a *Admin) ParseDefinitions(ctx context.Context, document []byte, prune boo
 }
 
 func (a *Admin) hostsEnvironment(ctx context.Context) (config.Environment, error) {
-	stored, err := a.broker.HostSettings(ctx)
-	running := hostsettings.TargetOf(hostsettings.Decode(stored), "").Environments
+	reports, err := a.hostReports(ctx)
+	running := hostsettings.TargetOf(reports, "").Environments
 	switch {
 	case len(running) > 1:
 		return "", broker.ErrInvalid.With("the hosts run different environments, %q; stop those that do not belong here", running)

@@ -48,3 +48,6 @@ func New(c *client.Client) *Admin {
 
 // Client returns the client that a was created with.
 func (a *Admin) Client() *client.Client { return a.client }
+
+// storeOptions is for the use cases that connect without a client.
+func storeOptions(opt client.Options) redisbroker.Options { return inclient.Options(opt).ForStore() }

@@ -8,6 +8,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // PreviewApply returns the changes that applying defs would make.
@@ -84,9 +85,5 @@ func (a *Admin) CreateQueue(ctx context.Context, name string) error {
 }
 
 func changesResult(changes []model.Change, err error) ([]api.Change, error) {
-	results := make([]api.Change, len(changes))
-	for i, change := range changes {
-		results[i] = api.Change(change)
-	}
-	return results, err
+	return convert.All(changes, func(c *model.Change) api.Change { return api.Change(*c) }), err
 }

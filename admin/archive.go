@@ -6,6 +6,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/model/dialogarchive"
 )
 
@@ -23,11 +24,7 @@ func (a *Admin) ArchivedDialogs(ctx context.Context, req api.ArchiveRequest) ([]
 	}
 	query := dialogarchive.Query{Queue: queue, Service: req.Service, Since: req.Since, Until: req.Until, Limit: archivePageSize(req.Max)}
 	found, next, err := a.broker.DialogArchive().List(ctx, store, query, req.Cursor)
-	dialogs := make([]api.ArchivedDialog, len(found))
-	for i := range found {
-		dialogs[i] = newArchivedDialog(queue, &found[i])
-	}
-	return dialogs, next, err
+	return convert.All(found, func(s *dialogarchive.Summary) api.ArchivedDialog { return newArchivedDialog(queue, s) }), next, err
 }
 
 // Transcript returns an archived conversation and a page of its messages, in the order of RetainedMessages.
@@ -40,7 +37,8 @@ func (a *Admin) Transcript(ctx context.Context, req api.TranscriptRequest) (api.
 	if err != nil {
 		return api.Transcript{}, err
 	}
-	return api.Transcript{ArchivedDialog: newArchivedDialog(queue, &found.Summary), Messages: newRetainedMessages(found.Messages), Next: found.Next}, nil
+	messages := convert.All(found.Messages, newRetainedMessage)
+	return api.Transcript{ArchivedDialog: newArchivedDialog(queue, &found.Summary), Messages: messages, Next: found.Next}, nil
 }
 
 func archivePageSize(wanted int) int {

@@ -6,7 +6,6 @@ import (
 
 	"parley/broker/redisbroker"
 	"parley/client"
-	"parley/internal/hidden/inclient"
 	"parley/internal/text/optionnames"
 )
 
@@ -27,6 +26,6 @@ func (a *Admin) Export(ctx context.Context, out io.Writer, progress func(stage s
 // Import fills an empty namespace from an export; see [redisbroker.Import]. It connects by itself, because no client can open a namespace
 // whose import was interrupted. Follow it with Audit.
 func Import(ctx context.Context, target client.Options, in io.Reader, opt ImportOptions) (ExportSummary, error) {
-	summary, err := redisbroker.Import(ctx, inclient.Options(target).ForStore(), in, opt)
+	summary, err := redisbroker.Import(ctx, storeOptions(target), in, opt)
 	return summary, optionnames.Reword(err)
 }

@@ -237,8 +237,7 @@ func (a *Admin) CancelBulkAction(ctx context.Context, id string) (api.BulkAction
 	}
 	for tries := 0; err == nil && record.Status == api.BulkRunning && tries < 10; tries++ {
 		if !sleep.For(ctx, 100*time.Millisecond) {
-			err = ctx.Err()
-			break
+			return record.BulkAction, ctx.Err()
 		}
 		record, err = a.bulkRecord(ctx, api.PermissionOperate, id)
 	}

@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/host/guest"
+	"parley/internal/model/convert"
 	"parley/internal/plugin/manifest"
 )
 
@@ -81,11 +82,7 @@ func (a *Admin) capabilityChangeWithoutHosts(ctx context.Context, plugin, digest
 }
 
 func capabilityNames(all []guest.Capability) []string {
-	names := make([]string, len(all))
-	for i, c := range all {
-		names[i] = string(c)
-	}
-	return names
+	return convert.All(all, func(c *guest.Capability) string { return string(*c) })
 }
 
 func splitLines(text string) []string {

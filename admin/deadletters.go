@@ -19,17 +19,10 @@ func (a *Admin) DeadLetters(ctx context.Context, req api.DeadLettersRequest) (ap
 	if err := mayPeek(ctx, req.Path); err != nil {
 		return api.MessagePage{}, err
 	}
-	size := cmp.Or(req.Max, api.DefaultPageSize)
-	if size < 0 {
-		return api.MessagePage{}, broker.ErrInvalid.With("max must be at least 1, got %d", size)
-	}
-	req.Max = size + 1
-	var messages []api.Message
-	skipped, err := a.EachDeadLetter(ctx, req, func(m api.Message) bool {
-		messages = append(messages, m)
-		return true
+	return convert.MessagePage(req.Max, func(most int, yield func(api.Message) bool) (api.Skipped, error) {
+		req.Max = most
+		return a.EachDeadLetter(ctx, req, yield)
 	})
-	return convert.MessagePage(messages, size, skipped), err
 }
 
 // EachDeadLetter passes dead letters to yield until it returns false. It keeps only one batch in memory, and reads only the selected bodies.
@@ -88,12 +81,7 @@ func (a *Admin) selector(ctx context.Context, path string, matcher *api.Matcher)
 		return matcher.Func(), nil
 	}
 	found := map[int64]bool{}
-	err := a.broker.WalkDead(ctx, path, model.DeadLetterWalk{Wanted: matcher.Func(), Bodies: true}, func(m *broker.Message) bool {
-		if matcher.MatchBody(m) {
-			found[m.SequenceNumber] = true
-		}
-		return true
-	})
+	err := a.scanMatches(ctx, api.DeadLetterGroupsRequest{Path: path}, matcher, func(m *broker.Message) { found[m.SequenceNumber] = true })
 	return func(m *broker.Message) bool { return found[m.SequenceNumber] }, err
 }
 

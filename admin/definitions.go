@@ -19,19 +19,13 @@ func (a *Admin) AllDefinitions(ctx context.Context) (broker.Definitions, error) 
 
 // Definitions returns the definitions of one kind. convert.Definition gives their JSON form.
 func (a *Admin) Definitions(ctx context.Context, kind broker.EntityKind) ([]broker.Definition, error) {
-	if err := mayRead(ctx, wholeNamespace); err != nil {
-		return nil, err
-	}
-	defs, err := a.broker.Defined(ctx)
+	defs, err := a.AllDefinitions(ctx)
 	return slices.DeleteFunc(defs.All(), func(d broker.Definition) bool { return d.Ref().Kind != kind }), err
 }
 
 // Definition returns one definition and the names of those that refer to it.
 func (a *Admin) Definition(ctx context.Context, ref broker.Ref) (found broker.Definition, usedBy []string, err error) {
-	if err := mayRead(ctx, wholeNamespace); err != nil {
-		return nil, nil, err
-	}
-	defs, err := a.broker.Defined(ctx)
+	defs, err := a.AllDefinitions(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

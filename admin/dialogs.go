@@ -39,11 +39,7 @@ func (a *Admin) EndpointPage(ctx context.Context, queue, state, cursor string, l
 		return (queue == "" || name == broker.EntityName(queue)) && principal(ctx).InScope(name) && (visible == nil || visible(name))
 	}
 	found, next, err := a.broker.EndpointPage(ctx, wanted, state, cursor, cmp.Or(max(limit, 0), api.DefaultPageSize))
-	endpoints := make([]api.Endpoint, len(found))
-	for i := range found {
-		endpoints[i] = convert.Endpoint(&found[i])
-	}
-	return endpoints, next, err
+	return convert.All(found, convert.Endpoint), next, err
 }
 
 func checkState(state string) error {
@@ -84,13 +80,9 @@ func (a *Admin) RetainedMessages(ctx context.Context, handle string) ([]api.Reta
 		return nil, err
 	}
 	rows, err := a.broker.Retained(ctx, handle)
-	return newRetainedMessages(rows), err
+	return convert.All(rows, newRetainedMessage), err
 }
 
-func newRetainedMessages(rows []model.RetainedMessage) []api.RetainedMessage {
-	messages := make([]api.RetainedMessage, len(rows))
-	for i := range rows {
-		messages[i] = api.RetainedMessage{Status: rows[i].RetainedStatus, Message: convert.Message(&rows[i].Message)}
-	}
-	return messages
+func newRetainedMessage(row *model.RetainedMessage) api.RetainedMessage {
+	return api.RetainedMessage{Status: row.RetainedStatus, Message: convert.Message(&row.Message)}
 }

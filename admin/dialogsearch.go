@@ -10,6 +10,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // FindEndpoints returns up to limit endpoints that match filter, oldest first, and the cursor of the next page, or "" after the last.
@@ -43,10 +44,7 @@ func (a *Admin) FindEndpoints(ctx context.Context, filter api.EndpointFilter, cu
 		return nil, "", err
 	}
 	trim()
-	endpoints := make([]api.Endpoint, len(oldest))
-	for i := range oldest {
-		endpoints[i] = oldest[i].endpoint
-	}
+	endpoints := convert.All(oldest, func(m *match) api.Endpoint { return m.endpoint })
 	if hasMore {
 		return endpoints, oldest[limit-1].place, nil
 	}

@@ -15,13 +15,12 @@ import (
 	"parley/broker/redisbroker"
 	"parley/client"
 	"parley/internal/config/hostsettings"
-	"parley/internal/hidden/inclient"
 	"parley/internal/model"
 )
 
 // Doctor checks whether a Redis server is suitable, and leaves it as it was. It needs no open client, because Open rejects an unsuitable server.
 func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
-	info, err := redisbroker.Inspect(ctx, inclient.Options(opt).ForStore())
+	info, err := redisbroker.Inspect(ctx, storeOptions(opt))
 	if err != nil {
 		return api.Diagnosis{}, err
 	}
@@ -33,7 +32,7 @@ func Doctor(ctx context.Context, opt client.Options) (api.Diagnosis, error) {
 }
 
 func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
-	info, err := redisbroker.InspectNamespace(ctx, inclient.Options(opt).ForStore())
+	info, err := redisbroker.InspectNamespace(ctx, storeOptions(opt))
 	if err != nil {
 		advice, level := "it could not be checked: "+err.Error(), api.LevelError
 		if errors.Is(err, broker.ErrFormat) { // the server is fit, and the finding about the format says the rest
@@ -50,7 +49,7 @@ func namespaceFindings(ctx context.Context, opt client.Options) []api.Finding {
 
 // MinimumACL returns the permissions that the user of opt.URL needs for opt.Namespace. It does not connect.
 func MinimumACL(opt client.Options) (api.ACL, error) {
-	r, err := redisbroker.LeastRights(inclient.Options(opt).ForStore())
+	r, err := redisbroker.LeastRights(storeOptions(opt))
 	if err != nil {
 		return api.ACL{}, err
 	}
@@ -79,7 +78,7 @@ func diagnose(s *redisbroker.ServerInfo, allowEviction bool) []api.Finding {
 
 // versionFinding: scripts need commands that older servers lack.
 func versionFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "version", Level: api.LevelOK, Value: s.Product + " " + s.Version, Advice: ""}
+	f := api.Finding{Check: "version", Level: api.LevelOK, Value: s.Product + " " + s.Version}
 	major, _, _ := strings.Cut(s.Version, ".")
 	if n, err := strconv.Atoi(major); err != nil || n < leastMajor {
 		f.Level, f.Advice = api.LevelError, "use Redis 7 or later, or Valkey"
@@ -101,30 +100,26 @@ func rightsFinding(s *redisbroker.ServerInfo) api.Finding {
 			return api.Finding{Check: "rights", Level: api.LevelError, Value: "user " + n.Lacks.User + " lacks " + lacks + " at " + n.Addr, Advice: "add: " + n.Lacks.Line()}
 		}
 	}
-	return api.Finding{Check: "rights", Level: api.LevelOK, Value: "all that Parley needs", Advice: ""}
+	return api.Finding{Check: "rights", Level: api.LevelOK, Value: "all that Parley needs"}
 }
 
 // commandsFinding names commands that the server lacks, and optional ones that the ACL denies.
 func commandsFinding(s *redisbroker.ServerInfo) api.Finding {
-	if s.DeclaredKeysOnly {
-		return api.Finding{
-			Check: "commands", Level: api.LevelError, Value: "scripts can use only declared keys",
-			Advice: "start Dragonfly with --default_lua_flags=allow-undeclared-keys, or use another server",
-		}
+	unusable := func(value, advice string) api.Finding {
+		return api.Finding{Check: "commands", Level: api.LevelError, Value: value, Advice: advice}
 	}
-	if s.RejectedCall != "" {
-		return api.Finding{Check: "commands", Level: api.LevelError, Value: s.RejectedCall, Advice: "Parley cannot work without it: see parley docs redis-servers for servers that fit"}
-	}
-	if s.HidesShards {
-		return api.Finding{
-			Check: "commands", Level: api.LevelError, Value: "a script cannot reach the keys of other queues",
-			Advice: "this address has several shards: add ?sharded=true to the URL of every host and client",
-		}
+	switch {
+	case s.DeclaredKeysOnly:
+		return unusable("scripts can use only declared keys", "start Dragonfly with --default_lua_flags=allow-undeclared-keys, or use another server")
+	case s.RejectedCall != "":
+		return unusable(s.RejectedCall, "Parley cannot work without it: see parley docs redis-servers for servers that fit")
+	case s.HidesShards:
+		return unusable("a script cannot reach the keys of other queues", "this address has several shards: add ?sharded=true to the URL of every host and client")
 	}
 	var causes, advice []string
 	for _, n := range s.Nodes {
 		if len(n.Unsupported) > 0 {
-			return api.Finding{Check: "commands", Level: api.LevelError, Value: "incomplete at " + n.Addr, Advice: strings.Join(n.Unsupported, ", ") + " is not supported: check rename-command, or use another server"}
+			return unusable("incomplete at "+n.Addr, strings.Join(n.Unsupported, ", ")+" is not supported: check rename-command, or use another server")
 		}
 		for _, u := range n.Unavailable {
 			cause, remedy := u.Command+" is denied", " (ACL SETUSER "+n.Lacks.User+" +"+u.Command+")"
@@ -142,7 +137,7 @@ func commandsFinding(s *redisbroker.ServerInfo) api.Finding {
 		advice = append(advice, "with a database, the recovery fence rises only when a host reconnects: see parley docs failover")
 	}
 	if len(causes) == 0 {
-		return api.Finding{Check: "commands", Level: api.LevelOK, Value: "all that Parley needs are supported", Advice: ""}
+		return api.Finding{Check: "commands", Level: api.LevelOK, Value: "all that Parley needs are supported"}
 	}
 	return api.Finding{Check: "commands", Level: api.LevelWarning, Value: strings.Join(causes, "; "), Advice: strings.Join(advice, "; ")}
 }
@@ -159,7 +154,7 @@ func functionsFinding(s *redisbroker.ServerInfo) api.Finding {
 // evictionFinding: a server that evicts keys loses messages without a word.
 func evictionFinding(s *redisbroker.ServerInfo, allowed bool) api.Finding {
 	policy := s.EvictionPolicy
-	f := api.Finding{Check: "eviction", Level: api.LevelOK, Value: policy, Advice: ""}
+	f := api.Finding{Check: "eviction", Level: api.LevelOK, Value: policy}
 	evictsAnyKey := false
 	for _, n := range s.Nodes { // the worst of all
 		evictsAnyKey = evictsAnyKey || strings.HasPrefix(n.EvictionPolicy, "allkeys-")
@@ -189,7 +184,7 @@ func evictionFinding(s *redisbroker.ServerInfo, allowed bool) api.Finding {
 // memoryFinding: a server without a limit is ended by its machine when memory
 // is short.
 func memoryFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "memory", Level: api.LevelOK, Value: fmt.Sprintf("%d MiB used, limit %d MiB", s.UsedMemory>>20, s.MaxMemory>>20), Advice: ""}
+	f := api.Finding{Check: "memory", Level: api.LevelOK, Value: fmt.Sprintf("%d MiB used, limit %d MiB", s.UsedMemory>>20, s.MaxMemory>>20)}
 	switch {
 	case s.MaxMemory < 0 && s.UsedMemory >= 0:
 		f.Value, f.Level = fmt.Sprintf("%d MiB used, limit not reported", s.UsedMemory>>20), api.LevelWarning
@@ -229,7 +224,7 @@ const appendOnlyAdvice = "run CONFIG SET appendonly yes on it, and then CONFIG R
 // persistenceFinding: how much is lost with the server depends on when it
 // writes to disk.
 func persistenceFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "persistence", Level: api.LevelOK, Value: "append-only file, appendfsync " + cmp.Or(s.AppendSync, "unknown"), Advice: ""}
+	f := api.Finding{Check: "persistence", Level: api.LevelOK, Value: "append-only file, appendfsync " + cmp.Or(s.AppendSync, "unknown")}
 	switch {
 	case s.SnapshotsOnly != nil:
 		f.Value, f.Level = "snapshots only, on "+someOf(s.SnapshotsOnly), api.LevelError
@@ -265,13 +260,13 @@ func diskFinding(s *redisbroker.ServerInfo) api.Finding {
 	if s.AppendOnly == "" {
 		return api.Finding{Check: "disk", Level: api.LevelWarning, Value: "unknown", Advice: "it could not be checked: grant the user +info"}
 	}
-	return api.Finding{Check: "disk", Level: api.LevelOK, Value: "the last write to disk succeeded", Advice: ""}
+	return api.Finding{Check: "disk", Level: api.LevelOK, Value: "the last write to disk succeeded"}
 }
 
 // clusterFinding: a Cluster must serve all slots, since the queues are spread
 // over them.
 func clusterFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "cluster", Level: api.LevelOK, Value: s.Mode, Advice: ""}
+	f := api.Finding{Check: "cluster", Level: api.LevelOK, Value: s.Mode}
 	if s.Mode != "cluster" {
 		return f
 	}
@@ -290,13 +285,13 @@ func roleFinding(s *redisbroker.ServerInfo) api.Finding {
 	if s.Role != "" && s.Role != "master" {
 		return api.Finding{Check: "role", Level: api.LevelError, Value: "replica", Advice: "a replica is read-only: connect to its master, or through Sentinel"}
 	}
-	return api.Finding{Check: "role", Level: api.LevelOK, Value: cmp.Or(s.Role, "unknown"), Advice: ""}
+	return api.Finding{Check: "role", Level: api.LevelOK, Value: cmp.Or(s.Role, "unknown")}
 }
 
 // clockFinding: everything goes by the clock of Redis, and logs by that of the
 // machine.
 func clockFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "clock", Level: api.LevelOK, Value: fmt.Sprintf("%+d ms from this machine's", s.Skew.Milliseconds()), Advice: ""}
+	f := api.Finding{Check: "clock", Level: api.LevelOK, Value: fmt.Sprintf("%+d ms from this machine's", s.Skew.Milliseconds())}
 	if s.Skew.Abs() > greatestSkew {
 		f.Level, f.Advice = api.LevelWarning, "this machine's logs and traces will not match the Redis clock, which drives messages, timers, schedules and locks: synchronize the clocks"
 	}
@@ -305,7 +300,7 @@ func clockFinding(s *redisbroker.ServerInfo) api.Finding {
 
 // latencyFinding: a host makes a round trip for each turn of a reader.
 func latencyFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "latency", Level: api.LevelOK, Value: fmt.Sprintf("%v median, %v at most", s.Latency.Round(time.Microsecond), s.Slowest.Round(time.Microsecond)), Advice: ""}
+	f := api.Finding{Check: "latency", Level: api.LevelOK, Value: fmt.Sprintf("%v median, %v at most", s.Latency.Round(time.Microsecond), s.Slowest.Round(time.Microsecond))}
 	if s.Latency > slowLatency || s.Slowest > slowestLatency {
 		f.Level, f.Advice = api.LevelWarning, "run the host closer to Redis, and check SLOWLOG GET for slow commands from other clients"
 	}
@@ -314,7 +309,7 @@ func latencyFinding(s *redisbroker.ServerInfo) api.Finding {
 
 // streamFinding: Redis reads a whole node of a stream for one entry of it.
 func streamFinding(s *redisbroker.ServerInfo) api.Finding {
-	f := api.Finding{Check: "stream nodes", Level: api.LevelOK, Value: fmt.Sprintf("stream-node-max-bytes %d", s.StreamNodeBytes), Advice: ""}
+	f := api.Finding{Check: "stream nodes", Level: api.LevelOK, Value: fmt.Sprintf("stream-node-max-bytes %d", s.StreamNodeBytes)}
 	switch {
 	case s.StreamNodeBytes < 0:
 		f.Value = "unknown"

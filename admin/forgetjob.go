@@ -193,7 +193,8 @@ func (a *Admin) linksOf(ctx context.Context, ref api.JobRef, uids []string, stor
 					"find them with parley dialog archive on the queue of each side, and erase them with parley dialog forget",
 					ref.ID, job.CreatedTime.Time().UTC().Format(time.RFC3339), step.FinishedTime.Time().UTC().Add(time.Second).Format(time.RFC3339)))
 			}
-			if list(step.Child); step.Conversation != nil && isNew(step.Conversation.ConversationID) {
+			list(step.Child)
+			if step.Conversation != nil && isNew(step.Conversation.ConversationID) {
 				links.conversations = append(links.conversations, *step.Conversation)
 			}
 		}

@@ -34,7 +34,6 @@ func (a *Admin) copiesInDatabases(ctx context.Context, ref api.JobRef) (left []s
 // unreadSignals names the dead letters of signals that a job with ref's id never awaited. They do not say which job had the id.
 func (a *Admin) unreadSignals(ctx context.Context, ref api.JobRef) (left []string) {
 	path := broker.FormatTransferDeadLetterPath(ref.Queue)
-	unchecked := []string{"signals that the job never awaited may be dead letters: " + english.Command("peek %s", path)}
 	for from, read := int64(0), 0; read < maxDeadSignalsRead; read += deadSignalsPage {
 		page, err := a.broker.List(ctx, path, from, deadSignalsPage)
 		if err != nil {
@@ -44,10 +43,11 @@ func (a *Admin) unreadSignals(ctx context.Context, ref api.JobRef) (left []strin
 		}
 		for i := range page {
 			m := &page[i]
-			if from = m.SequenceNumber + 1; m.MessageID == ref.ID && m.Dead != nil && m.Dead.Reason == model.ReasonJobEnded {
+			from = m.SequenceNumber + 1
+			if m.MessageID == ref.ID && m.Dead != nil && m.Dead.Reason == model.ReasonJobEnded {
 				left = append(left, fmt.Sprintf("a signal that the job never awaited is dead letter %d of %s; delete it there", m.SequenceNumber, path))
 			}
 		}
 	}
-	return append(left, unchecked...)
+	return append(left, "signals that the job never awaited may be dead letters: "+english.Command("peek %s", path))
 }

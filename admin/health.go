@@ -24,10 +24,7 @@ func (a *Admin) describeQueues(ctx context.Context, infos, all []broker.QueueInf
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, len(infos))
-	for i := range infos {
-		names[i] = infos[i].Name
-	}
+	names := convert.All(infos, func(q *broker.QueueInfo) string { return q.Name })
 	if err := a.addIdleMonitors(ctx, hosts, names); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/internal/config/hostsettings"
+	"parley/internal/model/convert"
 )
 
 // HostDifferences returns the revisions, grants and settings in which the config files of the running hosts differ.
@@ -14,8 +15,8 @@ func (a *Admin) HostDifferences(ctx context.Context) ([]api.HostDifference, erro
 	if err := mayRead(ctx, wholeNamespace); err != nil {
 		return nil, err
 	}
-	stored, err := a.broker.HostSettings(ctx)
-	return hostsettings.Differences(hostsettings.Decode(stored)), err
+	reports, err := a.hostReports(ctx)
+	return hostsettings.Differences(reports), err
 }
 
 // FailedReloads returns the running hosts that have rejected their config file at the last reload.
@@ -23,8 +24,8 @@ func (a *Admin) FailedReloads(ctx context.Context) ([]string, error) {
 	if err := mayRead(ctx, wholeNamespace); err != nil {
 		return nil, err
 	}
-	stored, err := a.broker.HostSettings(ctx)
-	return hostsettings.FailedReloads(hostsettings.Decode(stored)), err
+	reports, err := a.hostReports(ctx)
+	return hostsettings.FailedReloads(reports), err
 }
 
 // pluginDifferences returns a warning for each setting in which the hosts of a plugin differ.
@@ -35,10 +36,9 @@ func (a *Admin) pluginDifferences(ctx context.Context, plugin string, hosts plug
 	stored, err := a.broker.HostSettings(ctx)
 	reports := hostsettings.Decode(stored)
 	if hasOlderHost := slices.ContainsFunc(hosts, func(h pluginHost) bool { return stored[h.name] == "" }); hasOlderHost {
-		reports = nil
-		for _, h := range hosts {
-			reports = append(reports, hostsettings.OfGrants(h.name, plugin, splitLines(h.Capabilities)))
-		}
+		reports = convert.All(hosts, func(h *pluginHost) hostsettings.Report {
+			return hostsettings.OfGrants(h.name, plugin, splitLines(h.Capabilities))
+		})
 	}
 	for _, d := range hostsettings.PluginDifferences(reports, plugin) {
 		warnings = append(warnings, "hosts differ: "+describeDifference(d))
@@ -47,10 +47,7 @@ func (a *Admin) pluginDifferences(ctx context.Context, plugin string, hosts plug
 }
 
 func describeDifference(d api.HostDifference) string {
-	var values []string
-	for _, v := range d.Values {
-		values = append(values, v.Value+" on "+someOf(v.Hosts))
-	}
+	values := convert.All(d.Values, func(v *api.HostValue) string { return v.Value + " on " + someOf(v.Hosts) })
 	return d.Setting + " is " + strings.Join(values, "; ")
 }
 

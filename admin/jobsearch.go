@@ -69,11 +69,9 @@ func (a *Admin) searchJobs(ctx context.Context, req api.JobSearchRequest, use hi
 	if err = cmp.Or(err, page.Unavailable[req.Queue]); err != nil {
 		return api.JobSearch{}, err
 	}
-	found := api.JobSearch{Jobs: make([]api.Job, len(page.Jobs)), Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped, gaps)}
+	found := api.JobSearch{Next: page.Next, Examined: page.Examined, Incomplete: gapsIn(&page, skipped, gaps)}
 	found.SearchedSince, found.MoreChildren = api.Time(page.Since), page.MoreChildren
-	for i := range page.Jobs {
-		found.Jobs[i] = convert.Job(page.Jobs[i].Queue, &page.Jobs[i])
-	}
+	found.Jobs = convert.All(page.Jobs, func(job *broker.Job) api.Job { return convert.Job(job.Queue, job) })
 	if req.TopLevelFirst {
 		a.countChildren(ctx, found.Jobs)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/internal/system/sleep"
 )
 
 // lockWait is how long an operation waits for a locked message. A handler on a dead-letter queue locks messages briefly all the time, which would otherwise make commands fail at random.
@@ -15,17 +16,11 @@ const lockWait = 3 * time.Second
 func retryWhileLocked(ctx context.Context, do func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, lockWait)
 	defer cancel()
-	again := time.NewTicker(50 * time.Millisecond)
-	defer again.Stop()
 	for {
 		err := do()
-		if held := errors.Is(err, broker.ErrMessageHeld) || errors.Is(err, broker.ErrGroupLocked); !held {
+		isLocked := errors.Is(err, broker.ErrMessageHeld) || errors.Is(err, broker.ErrGroupLocked)
+		if !isLocked || !sleep.For(ctx, 50*time.Millisecond) {
 			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-again.C:
 		}
 	}
 }

@@ -46,8 +46,7 @@ func (a *Admin) NamespaceIncidents(ctx context.Context) ([]api.Incident, error) 
 	for i := range databases {
 		list = append(list, databaseIncidents(&databases[i])...)
 	}
-	stored, settingsErr := a.broker.HostSettings(ctx)
-	hosts := hostsettings.Decode(stored)
+	hosts, settingsErr := a.hostReports(ctx)
 	losses, lossesErr := a.losses.get(ctx, time.Now().Add(-lossesFreshFor), a.readLosses)
 	if lossesErr == nil && settingsErr == nil {
 		list = append(list, lossIncidents(losses.value, hosts)...)

@@ -10,6 +10,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/activity"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 	"parley/internal/text/near"
 )
@@ -39,10 +40,7 @@ func (a *Admin) Plugin(ctx context.Context, req api.PluginRequest) (api.PluginDe
 		return api.PluginDetail{}, err
 	}
 	hosts := entry.hosts
-	var monitors []model.MonitorReport
-	for _, h := range hosts {
-		monitors = append(monitors, h.MonitorReport)
-	}
+	monitors := convert.All(hosts, func(h *pluginHost) model.MonitorReport { return h.MonitorReport })
 	d, queues := history.Detail(monitors), history.Queues
 	d.Plugin, d.Hosts = req.Plugin, []api.PluginHost{}
 	if d.Values, err = a.valuesOf(ctx, &entry.Deployment); err != nil {
@@ -99,10 +97,7 @@ func (a *Admin) checkPluginExists(ctx context.Context, plugin string) error {
 		return err
 	}
 	plugins, err := a.Plugins(ctx)
-	var names []string
-	for _, p := range plugins {
-		names = append(names, p.Plugin)
-	}
+	names := convert.All(plugins, func(p *api.Plugin) string { return p.Plugin })
 	if err != nil || slices.Contains(names, plugin) {
 		return err
 	}

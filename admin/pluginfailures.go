@@ -116,10 +116,7 @@ func byTime(a, b api.PluginFailure) int { return a.Time.Time().Compare(b.Time.Ti
 
 // recentFailures returns the newest failures of a plugin on these queues, and then the newest of each other cause, so that one flood hides no other.
 func (a *Admin) recentFailures(ctx context.Context, plugin string, queues []string) ([]api.PluginFailure, error) {
-	var logs []string
-	for _, queue := range queues {
-		logs = append(logs, activity.FailureLog(queue))
-	}
+	logs := convert.All(queues, func(queue *string) string { return activity.FailureLog(*queue) })
 	failures := []api.PluginFailure{}
 	for _, logName := range sortedSet(logs) {
 		seen := 0

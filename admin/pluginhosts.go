@@ -13,6 +13,7 @@ import (
 	"parley/internal/config/hostsettings"
 	"parley/internal/diagnose/bottleneck"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/plugin/placement"
 	"parley/internal/text/english"
 )
@@ -139,11 +140,9 @@ func withoutUnstarted(d model.Deployment) model.Deployment {
 }
 
 func (hosts pluginHosts) versions() []api.HostVersion {
-	all := []api.HostVersion{}
-	for _, h := range hosts {
-		all = append(all, api.HostVersion{Host: h.name, SHA256: h.Digest, Refused: h.Refused, Refusal: h.Refusal, Idle: h.isIdle})
-	}
-	return all
+	return convert.All(hosts, func(h *pluginHost) api.HostVersion {
+		return api.HostVersion{Host: h.name, SHA256: h.Digest, Refused: h.Refused, Refusal: h.Refusal, Idle: h.isIdle}
+	})
 }
 
 // refusals returns the hosts that reject the version.

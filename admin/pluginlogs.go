@@ -13,6 +13,7 @@ import (
 	"parley/broker"
 	"parley/internal/diagnose/activity"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // logPollInterval is how often a follower looks for new lines. Hosts write twice a second, whether or not there is one.
@@ -117,14 +118,7 @@ func (r *logReader) readNew(ctx context.Context) error {
 }
 
 func (r *logReader) follow(ctx context.Context) error {
-	poll := time.NewTicker(logPollInterval)
-	defer poll.Stop()
-	for !r.stopped {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-poll.C:
-		}
+	for !r.stopped && sleep.For(ctx, logPollInterval) {
 		if err := r.readNew(ctx); err != nil && ctx.Err() == nil && broker.KindOf(err) != broker.ErrorUnavailable {
 			return err
 		}

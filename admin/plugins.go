@@ -161,10 +161,7 @@ func (a *Admin) deployment(ctx context.Context, plugin string) (model.Deployment
 	if err != nil {
 		return d, err
 	}
-	names := make([]string, len(all))
-	for i := range all {
-		names[i] = all[i].Plugin
-	}
+	names := convert.All(all, func(other *model.Deployment) string { return other.Plugin })
 	return d, broker.ErrUnknownEntity.With("plugin %q was never deployed; %s", plugin, near.Hint(plugin, pluginsToSuggest(ctx, names), "its hosts run the source in their config files"))
 }
 

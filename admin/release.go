@@ -11,6 +11,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 )
 
 // maxReleasePlugins bounds the script that switches them.
@@ -92,11 +93,8 @@ func (a *Admin) released(ctx context.Context, e *pluginEntry, p *api.ReleasePlug
 	return e.hosts.effective(e.Deployment).Deploy(first.version), err
 }
 
-func namesOf(plugins []api.ReleasePlugin) (names []string) {
-	for _, p := range plugins {
-		names = append(names, p.Plugin)
-	}
-	return names
+func namesOf(plugins []api.ReleasePlugin) []string {
+	return convert.All(plugins, func(p *api.ReleasePlugin) string { return p.Plugin })
 }
 
 // releaseEntries reads the plugins of a release. The principal needs even those that stay, since it learns their versions.

@@ -30,7 +30,8 @@ func (a *Admin) runInTransaction(ctx context.Context, db host.Database, runner h
 	inv.Unit.Messages[0].ResubmitCount++
 	tx, res := db.Begin(ctx, inv, "")
 	if tx == nil {
-		if res.Settlement.Unit = inv.Unit; res.Settlement.Verdict == model.VerdictRelease {
+		res.Settlement.Unit = inv.Unit
+		if res.Settlement.Verdict == model.VerdictRelease {
 			return res, broker.ErrGroupLocked.With("a reader has the session or conversation of dead letter %d: try again", m.SequenceNumber)
 		}
 		return res, nil

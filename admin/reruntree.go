@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/broker"
+	"parley/internal/model/convert"
 	"parley/internal/workflow/journal"
 )
 
@@ -95,10 +97,7 @@ func (r *treeReader) addChildrenOf(ctx context.Context, path []string, steps []a
 }
 
 func (r *treeReader) readBatch(ctx context.Context, batch []descendant) {
-	ids := make([]string, len(batch))
-	for i := range batch {
-		ids[i] = batch[i].ID
-	}
+	ids := convert.All(batch, func(child *descendant) string { return child.ID })
 	jobs, batchErr := r.broker.JobHistory().FindJobs(ctx, batch[0].Queue, ids)
 	for i, child := range batch {
 		if !r.canRead(ctx) {
@@ -117,9 +116,8 @@ func (r *treeReader) readBatch(ctx context.Context, batch []descendant) {
 		case errors.Is(err, broker.ErrUnknownJob), errors.Is(err, broker.ErrUnknownEntity), errors.Is(err, broker.ErrNotJobQueue):
 			r.gone = append(r.gone, child)
 		default:
-			if r.unreadable = append(r.unreadable, child); r.firstFailure == nil {
-				r.firstFailure = err
-			}
+			r.unreadable = append(r.unreadable, child)
+			r.firstFailure = cmp.Or(r.firstFailure, err)
 		}
 	}
 }

@@ -2,9 +2,11 @@ package admin
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"parley/api"
+	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
 
@@ -48,10 +50,7 @@ func childNames(children []descendant) string {
 	const most = 6 // one more than FirstFew shows
 	var names []string
 	for _, child := range children[:min(len(children), most)] {
-		var quoted []string
-		for _, name := range child.path {
-			quoted = append(quoted, fmt.Sprintf("%q", name))
-		}
+		quoted := convert.All(child.path, func(name *string) string { return strconv.Quote(*name) })
 		names = append(names, strings.Join(quoted, " > "))
 	}
 	if len(children) == 1 {

@@ -41,7 +41,7 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 	}
 	job, err := a.broker.PlanResubmit(ctx, path)
 	if err != nil || f.IsZero() {
-		return newResubmitJob(job), err
+		return newResubmitJob(&job), err
 	}
 	wanted, err := a.selector(ctx, path, matcher)
 	if err != nil {
@@ -58,7 +58,7 @@ func (a *Admin) PlanResubmit(ctx context.Context, path string, f api.DeadLetterF
 		}
 		return true
 	})
-	planned := newResubmitJob(job)
+	planned := newResubmitJob(&job)
 	planned.Partial = matcher.Partial
 	return planned, err
 }
@@ -86,7 +86,7 @@ func (a *Admin) RunResubmit(ctx context.Context, job *api.ResubmitJob, opt api.R
 			opt.Each(convert.Resubmitted(seq, r, err))
 		}
 	})
-	*job = newResubmitJob(stored)
+	*job = newResubmitJob(&stored)
 	return api.ResubmitSummary{Path: job.Path, Letters: job.Letters, Moved: job.Moved, Refused: job.Refused, Skipped: matcher.Skipped}, err
 }
 
@@ -103,18 +103,14 @@ func (a *Admin) ResubmitJobs(ctx context.Context, path string) ([]api.ResubmitJo
 		return nil, err
 	}
 	stored, err := a.broker.ResubmitJobs(ctx, path)
-	jobs := make([]api.ResubmitJob, len(stored))
-	for i, job := range stored {
-		jobs[i] = newResubmitJob(job)
-	}
-	return jobs, err
+	return convert.All(stored, newResubmitJob), err
 }
 
-func newResubmitJob(job broker.ResubmitJob) api.ResubmitJob {
+func newResubmitJob(job *broker.ResubmitJob) api.ResubmitJob {
 	f, _ := storedFilter(job.Choice) // a job with an unreadable filter is still listed; RunResubmit rejects it
 	return api.ResubmitJob{
 		Name: job.Name, Path: job.Path, Filter: f, Letters: job.Letters, Moved: job.Moved, Refused: job.Refused,
-		Began: api.Time(job.Began), Latest: api.Time(job.Latest), Client: job.Client, Stored: job,
+		Began: api.Time(job.Began), Latest: api.Time(job.Latest), Client: job.Client, Stored: *job,
 	}
 }
 

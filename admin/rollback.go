@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	canary "parley/internal/plugin/rollout"
 	"parley/internal/text/english"
 )
@@ -16,10 +17,7 @@ import (
 // RollBackPlugin ends a trial or returns to an earlier version, and waits for the hosts. After a canary was aborted, it changes nothing unless
 // req.To is set. progress may be nil.
 func (a *Admin) RollBackPlugin(ctx context.Context, req api.RollbackRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
-	if err := mayDeploy(ctx, req.Plugin); err != nil {
-		return api.Rollout{}, err
-	}
-	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
+	was, err := a.deploymentForDeployer(ctx, req.Plugin, req.Seen)
 	if err != nil {
 		return api.Rollout{}, err
 	}
@@ -79,10 +77,7 @@ func abortedCanaryText(d *model.Deployment) string {
 // PromotePlugin makes the canary or shadow the stable version, and waits for the hosts. A version that every host rejects is not promoted,
 // nor is a canary that clearly fails more than the stable version. progress may be nil.
 func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progress func(api.RolloutProgress)) (api.Rollout, error) {
-	if err := mayDeploy(ctx, req.Plugin); err != nil {
-		return api.Rollout{}, err
-	}
-	was, err := a.deploymentAsSeen(ctx, req.Plugin, req.Seen)
+	was, err := a.deploymentForDeployer(ctx, req.Plugin, req.Seen)
 	if err != nil {
 		return api.Rollout{}, err
 	}
@@ -91,10 +86,7 @@ func (a *Admin) PromotePlugin(ctx context.Context, req api.PromoteRequest, progr
 		return api.Rollout{}, err
 	}
 	if hosts.allReject(was.OnTrial()) {
-		var reasons []string
-		for i := range hosts {
-			reasons = append(reasons, "host "+hosts[i].name+": "+hosts[i].Refusal)
-		}
+		reasons := convert.All(hosts, func(h *pluginHost) string { return "host " + h.name + ": " + h.Refusal })
 		return api.Rollout{}, conflict{fmt.Errorf("version %s is not promoted, since no host can run it: %s; %s ends its trial",
 			model.ShortDigest(was.OnTrial()), strings.Join(reasons, "; "), english.Command("plugin rollback %s", was.Plugin))}
 	}
@@ -135,8 +127,11 @@ func promoteFrom(seen *model.Deployment) func(model.Deployment) (model.Deploymen
 	}
 }
 
-// deploymentAsSeen returns the deployment of a plugin, unless it differs from what the caller saw.
-func (a *Admin) deploymentAsSeen(ctx context.Context, plugin string, seen *api.PluginState) (model.Deployment, error) {
+// deploymentForDeployer authorizes a deploy and returns the plugin's deployment, unless it differs from what the caller saw. seen may be nil.
+func (a *Admin) deploymentForDeployer(ctx context.Context, plugin string, seen *api.PluginState) (model.Deployment, error) {
+	if err := mayDeploy(ctx, plugin); err != nil {
+		return model.Deployment{}, err
+	}
 	d, err := a.deployment(ctx, plugin)
 	if err == nil && seen != nil && *seen != (api.PluginState{SHA256: d.Digest, Trial: d.OnTrial()}) {
 		err = broker.ErrDeployedMeanwhile.With("the versions of plugin %s have changed since you looked; check them and decide again", plugin)

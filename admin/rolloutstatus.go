@@ -10,10 +10,7 @@ import (
 // RolloutStatus says, without waiting, how far the hosts are with a version that is deployed or on trial. It is for a caller that has lost the
 // answer to its change. It returns broker.ErrDeployedMeanwhile for any other version.
 func (a *Admin) RolloutStatus(ctx context.Context, plugin, digest string) (result api.Rollout, progress api.RolloutProgress, err error) {
-	if err := mayDeploy(ctx, plugin); err != nil {
-		return result, progress, err
-	}
-	d, err := a.deployment(ctx, plugin)
+	d, err := a.deploymentForDeployer(ctx, plugin, nil)
 	if err != nil {
 		return result, progress, err
 	}

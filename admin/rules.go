@@ -22,11 +22,7 @@ func (a *Admin) Rules(ctx context.Context, subscription string) ([]api.Rule, err
 	if err != nil {
 		return nil, err
 	}
-	rules := make([]api.Rule, len(q.Subscription.Rules))
-	for i, r := range q.Subscription.Rules {
-		rules[i] = convert.Rule(r)
-	}
-	return rules, nil
+	return convert.All(q.Subscription.Rules, func(r *broker.Rule) api.Rule { return convert.Rule(*r) }), nil
 }
 
 // Rule returns one rule of a subscription. Rule names are case-insensitive.

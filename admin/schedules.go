@@ -18,10 +18,7 @@ func (a *Admin) Schedules(ctx context.Context) ([]api.Schedule, error) {
 		return nil, err
 	}
 	infos, err := a.broker.Schedules(ctx)
-	schedules := make([]api.Schedule, len(infos))
-	for i := range infos {
-		schedules[i] = convert.Schedule(&infos[i])
-	}
+	schedules := convert.All(infos, convert.Schedule)
 	return slices.DeleteFunc(schedules, func(s api.Schedule) bool { return !principal(ctx).InScope(s.Queue) }), err
 }
 
@@ -49,11 +46,7 @@ func (a *Admin) SchedulePage(ctx context.Context, req api.SchedulesRequest) (pag
 		include = p.InScope
 	}
 	infos, next, err := a.broker.SchedulePage(ctx, req.After, cmp.Or(req.Limit, defaultSchedulePage), include)
-	page = make([]api.Schedule, len(infos))
-	for i := range infos {
-		page[i] = convert.Schedule(&infos[i])
-	}
-	return page, next, err
+	return convert.All(infos, convert.Schedule), next, err
 }
 
 // Schedule returns one schedule. One that does not exist is outside every scope.

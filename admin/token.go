@@ -131,11 +131,7 @@ func (a *Admin) Tokens(ctx context.Context) ([]api.Token, error) {
 	sessions, err := a.broker.Logins().All(ctx)
 	set.Tokens = append(set.Tokens, slices.DeleteFunc(sessions, func(s model.AccessToken) bool { return s.OfToken != "" })...)
 	slices.SortStableFunc(set.Tokens, func(a, b model.AccessToken) int { return strings.Compare(a.Name, b.Name) })
-	tokens := make([]api.Token, len(set.Tokens))
-	for i := range set.Tokens {
-		tokens[i] = tokenWithUses(&set.Tokens[i], set.Now, uses)
-	}
-	return tokens, err
+	return convert.All(set.Tokens, func(t *model.AccessToken) api.Token { return tokenWithUses(t, set.Now, uses) }), err
 }
 
 // RevokeToken deletes an access token, or all sessions of a person. Every host rejects them within two seconds.

@@ -88,7 +88,8 @@ func (a *Admin) withSpans(ctx context.Context, rows []api.TraceStep) (all []api.
 	found, queue := map[message][]api.RecentAttempt{}, ""
 	for _, row := range rows {
 		queue = cmp.Or(row.Queue, queue) // as in addFailures
-		if all = append(all, row); row.Step != model.StepAttempt {
+		all = append(all, row)
+		if row.Step != model.StepAttempt {
 			continue
 		}
 		m := message{queue, activity.StepKey(row.ID, row.Number)}

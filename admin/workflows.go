@@ -59,7 +59,8 @@ func (a *Admin) supplyStepResult(ctx context.Context, ref api.JobRef, result []b
 	if err := mayManage(ctx, ref.Queue); err != nil {
 		return api.Job{}, err
 	}
-	if result = bytes.TrimSpace(usertext.TrimMark(result)); !json.Valid(result) || !utf8.Valid(result) {
+	result = bytes.TrimSpace(usertext.TrimMark(result))
+	if !json.Valid(result) || !utf8.Valid(result) {
 		return api.Job{}, broker.ErrInvalid.With(`the result must be JSON in UTF-8, such as null, "ch_17" with its quotes, or {"id": "ch_17"}`)
 	}
 	job, err := a.client.Job(ctx, ref)

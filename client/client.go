@@ -18,6 +18,7 @@ import (
 	"parley/internal/hidden"
 	"parley/internal/hidden/inclient"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/text/optionnames"
 )
 
@@ -42,11 +43,7 @@ type Options struct {
 
 // URLForms returns an example of each supported form of URL.
 func URLForms() []string {
-	var forms []string
-	for _, form := range redisbroker.Forms() {
-		forms = append(forms, form[1])
-	}
-	return forms
+	return convert.All(redisbroker.Forms(), func(form *[2]string) string { return form[1] })
 }
 
 // Client is a connection pool to one namespace. It is safe for concurrent use, and combines concurrent sends into fewer Redis calls.

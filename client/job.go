@@ -77,11 +77,8 @@ func (c *Client) Jobs(ctx context.Context, req api.JobsRequest) (api.JobPage, er
 	if err != nil {
 		return api.JobPage{}, err
 	}
-	page := api.JobPage{Jobs: make([]api.Job, len(stored.Jobs)), Next: stored.Next, Counts: stored.Counts}
-	for i := range stored.Jobs {
-		page.Jobs[i] = convert.Job(req.Queue, &stored.Jobs[i])
-	}
-	return page, nil
+	jobs := convert.All(stored.Jobs, func(j *broker.Job) api.Job { return convert.Job(req.Queue, j) })
+	return api.JobPage{Jobs: jobs, Next: stored.Next, Counts: stored.Counts}, nil
 }
 
 // WatchJob yields a job, and then each change of it that it sees, until the job is completed, failed or cancelled. Changes in quick succession may

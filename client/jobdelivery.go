@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/internal/model"
+	"parley/internal/model/convert"
 	"parley/internal/system/sleep"
 )
 
@@ -132,9 +133,9 @@ func (c *Client) receiveUncancelled(ctx context.Context, path string, opt model.
 func (c *Client) release(ctx context.Context, path string, deliveries []model.Delivery) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleGrace)
 	defer cancel()
-	settlements := make([]model.TokenSettlement, len(deliveries))
-	for i, d := range deliveries {
-		settlements[i] = model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictRelease}}
-	}
-	_, _ = c.settleTokens(ctx, path, settlements)
+	_, _ = c.settleTokens(ctx, path, convert.All(deliveries, releaseOf))
+}
+
+func releaseOf(d *model.Delivery) model.TokenSettlement {
+	return model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictRelease}}
 }

@@ -15,17 +15,10 @@ const peekBatch = 100
 
 // Peek returns one page of messages, whatever their state, in the wire format. Most programs want [Client.Browse].
 func (c *Client) Peek(ctx context.Context, req api.PeekRequest) (api.MessagePage, error) {
-	size := cmp.Or(req.Max, api.DefaultPageSize)
-	if size < 0 {
-		return api.MessagePage{}, broker.ErrInvalid.With("max must be at least 1, got %d", size)
-	}
-	req.Max = size + 1
-	var messages []api.Message
-	skipped, err := c.PeekEach(ctx, req, func(m api.Message) bool {
-		messages = append(messages, m)
-		return true
+	return convert.MessagePage(req.Max, func(most int, yield func(api.Message) bool) (api.Skipped, error) {
+		req.Max = most
+		return c.PeekEach(ctx, req, yield)
 	})
-	return convert.MessagePage(messages, size, skipped), err
 }
 
 // PeekEach passes up to req.Max messages to yield until it returns false. It keeps only one batch in memory, and decompresses one body at a time.

@@ -41,11 +41,7 @@ func (c *Client) withoutWaitingUncertain(ctx context.Context, req api.ReceiveReq
 	if starting < 0 || !slices.ContainsFunc(deliveries[starting:], isUncertain) {
 		return deliveries
 	}
-	var releases []model.TokenSettlement
-	for _, d := range deliveries[starting:] {
-		releases = append(releases, model.TokenSettlement{Token: d.Token, Settlement: model.Settlement{Unit: d.Unit, Verdict: model.VerdictRelease}})
-	}
-	_, _ = c.broker.SettleMany(context.WithoutCancel(ctx), req.Path, releases) // or their locks expire
+	_, _ = c.broker.SettleMany(context.WithoutCancel(ctx), req.Path, convert.All(deliveries[starting:], releaseOf)) // or their locks expire
 	return deliveries[:starting]
 }
 
@@ -161,9 +157,5 @@ func (c *Client) settleAll(ctx context.Context, path string, tokens []string, un
 		settlements[i] = model.TokenSettlement{Token: token, Settlement: s}
 	}
 	results, err := c.settleTokens(ctx, path, settlements)
-	failures := make([]error, len(results))
-	for i := range results {
-		failures[i] = results[i].Err
-	}
-	return failures, err
+	return convert.All(results, func(r *model.SettleResult) error { return r.Err }), err
 }

@@ -38,9 +38,5 @@ func (s *sendWithOptions) Send(ctx context.Context, queue string, messages ...br
 }
 
 func newReceipts(stored []model.Receipt) []api.Receipt {
-	receipts := make([]api.Receipt, len(stored))
-	for i, r := range stored {
-		receipts[i] = convert.Receipt(r)
-	}
-	return receipts
+	return convert.All(stored, func(r *model.Receipt) api.Receipt { return convert.Receipt(*r) })
 }

@@ -65,11 +65,7 @@ func (c *Consumer) Run(ctx context.Context, req api.ReceiveRequest, s api.Settle
 
 // LockTokens returns the token of each delivery. The messages of one unit of work share theirs.
 func LockTokens(received []api.Message) []string {
-	tokens := make([]string, len(received))
-	for i := range received {
-		tokens[i] = received[i].LockToken
-	}
-	return slices.Compact(tokens)
+	return slices.Compact(convert.All(received, func(m *api.Message) string { return m.LockToken }))
 }
 
 var release = api.Settlement{Action: api.ActionRelease}

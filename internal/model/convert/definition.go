@@ -36,10 +36,7 @@ func Definition(d broker.Definition) api.Definition {
 
 // Schedule converts s.
 func Schedule(s *broker.ScheduleInfo) api.Schedule {
-	runs := []api.Time{}
-	for _, at := range s.Runs {
-		runs = append(runs, api.Time(at))
-	}
+	runs := All(s.Runs, func(at *time.Time) api.Time { return api.Time(*at) })
 	var m api.Message
 	addProperties(&m, &broker.Message{Properties: s.Properties, PropertyTypes: s.PropertyTypes})
 	return api.Schedule{

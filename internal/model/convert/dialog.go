@@ -1,6 +1,8 @@
 package convert
 
 import (
+	"cmp"
+
 	"parley/api"
 	"parley/broker"
 )
@@ -33,8 +35,7 @@ func Dialog(sides []broker.DialogSide) api.Dialog {
 		j.Job = &api.JobRef{Queue: near.JobQueue, ID: near.JobID, UID: near.JobUID}
 	}
 	if len(sides) > 1 {
-		far := newDialogSide(&sides[1])
-		j.FarSide = &far
+		j.FarSide = new(newDialogSide(&sides[1]))
 	}
 	for i := range sides {
 		for _, list := range [][]broker.Message{sides[i].Messages, sides[i].Transit} {
@@ -44,9 +45,7 @@ func Dialog(sides []broker.DialogSide) api.Dialog {
 		}
 	}
 	for i := range sides {
-		if j.TraceID == "" {
-			j.TraceID = sides[i].TraceID
-		}
+		j.TraceID = cmp.Or(j.TraceID, sides[i].TraceID)
 	}
 	return j
 }
@@ -62,25 +61,19 @@ func noteWorst(j *api.Dialog, m *broker.Message) {
 	j.Attempts = max(j.Attempts, m.DeliveryCount)
 }
 
-// newDialogSide converts s.
 func newDialogSide(s *broker.DialogSide) api.DialogSide {
 	return api.DialogSide{
 		Endpoint: Endpoint(&s.Endpoint), QueueStatus: string(s.QueueStatus), ParkedBy: append([]int64{}, s.ParkedBy...), GroupState: State(s.GroupState),
-		Messages:     newWaitingMessages(s.Messages),
-		Transmission: api.Transmission{Waiting: s.InTransmission, Status: s.TransmitStatus, NextTry: api.Time(s.NextTry), Messages: newWaitingMessages(s.Transit)},
+		Messages:     All(s.Messages, newWaitingMessage),
+		Transmission: api.Transmission{Waiting: s.InTransmission, Status: s.TransmitStatus, NextTry: api.Time(s.NextTry), Messages: All(s.Transit, newWaitingMessage)},
 	}
 }
 
-// newWaitingMessages converts messages, without their bodies.
-func newWaitingMessages(messages []broker.Message) []api.WaitingMessage {
-	list := make([]api.WaitingMessage, 0, len(messages))
-	for i := range messages {
-		m := &messages[i]
-		list = append(list, api.WaitingMessage{
-			SequenceNumber: m.SequenceNumber, MessageSequenceNumber: m.MessageSeq, MessageID: m.MessageID, MessageType: m.Type, Status: string(m.Status),
-			EnqueuedTime: api.Time(m.EnqueuedAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount,
-			LastError: m.LastError, TraceID: TraceID(m),
-		})
+// newWaitingMessage converts m, without its body.
+func newWaitingMessage(m *broker.Message) api.WaitingMessage {
+	return api.WaitingMessage{
+		SequenceNumber: m.SequenceNumber, MessageSequenceNumber: m.MessageSeq, MessageID: m.MessageID, MessageType: m.Type, Status: string(m.Status),
+		EnqueuedTime: api.Time(m.EnqueuedAt), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount,
+		LastError: m.LastError, TraceID: TraceID(m),
 	}
-	return list
 }

@@ -11,11 +11,9 @@ import (
 // Error converts err. Unlike err.Error(), its Message includes remedies that name flags of the command line.
 func Error(err error) api.Error {
 	e := api.Error{Code: "Failed", Message: withFlags(err), Exit: broker.ExitCode(err)}
-	var known *broker.Error
-	switch {
-	case errors.As(err, &known):
+	if known, ok := errors.AsType[*broker.Error](err); ok {
 		e.Code, e.Number = known.Reason, known.Number
-	case errors.Is(err, api.ErrInterrupted):
+	} else if errors.Is(err, api.ErrInterrupted) {
 		e.Code = "Interrupted"
 	}
 	return e

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"slices"
 
 	"parley/api"
@@ -36,9 +37,7 @@ func Activation(monitors []api.HostMonitor) *api.Activation {
 			a.State = m.State
 		}
 		a.Running += m.Running
-		if a.Recess == "" {
-			a.Recess = m.Recess
-		}
+		a.Recess = cmp.Or(a.Recess, m.Recess)
 	}
 	return &a
 }
@@ -63,9 +62,7 @@ func SortIncidents(incidents []api.Incident) {
 		}
 		return slices.Index(worstFirst, i.Health)
 	}
-	slices.SortStableFunc(incidents, func(a, b api.Incident) int {
-		return rank(a) - rank(b)
-	})
+	slices.SortStableFunc(incidents, func(a, b api.Incident) int { return rank(a) - rank(b) })
 }
 
 // AuditSummary summarizes r.

@@ -40,19 +40,15 @@ func Message(m *broker.Message) api.Message {
 		Priority: m.Priority, Status: string(m.Status), EnqueuedTime: api.Time(m.EnqueuedAt), ExpiresAt: api.Time(m.ExpiresAt),
 		ScheduledTime: dueTime(m), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount, LastError: m.LastError,
 		StandardProperties: api.StandardProperties(m.StandardProperties), BodyBase64: base64.StdEncoding.EncodeToString(m.Body),
+		Parked: m.Parked, AttemptHistory: newAttempts(m.Attempts), Stored: m,
 	}
-	j.Stored = m
 	addProperties(&j, m)
 	if m.Holder != nil {
-		h := newHolder(m.Holder)
-		j.HeldBy = &h
+		j.HeldBy = new(newHolder(m.Holder))
 	}
-	j.Parked = m.Parked
 	if utf8.Valid(m.Body) {
-		body := string(m.Body)
-		j.Body = &body
+		j.Body = new(string(m.Body))
 	}
-	j.AttemptHistory = newAttempts(m.Attempts)
 	if d := m.Dead; d != nil {
 		j.AttemptHistory = newAttempts(d.Attempts)
 		j.DeadLetter, j.LastError = &api.DeadLetter{
@@ -74,7 +70,6 @@ func TraceID(m *broker.Message) string {
 	return ""
 }
 
-// newHolder converts h.
 func newHolder(h *broker.Holder) api.Holder {
 	return api.Holder{Name: h.Name, Kind: HolderKind(h), Messages: h.Messages, Since: api.Time(h.Since), Until: api.Time(h.Until)}
 }
@@ -109,37 +104,30 @@ func dueTime(m *broker.Message) api.Time {
 	return api.Time(m.ScheduledAt)
 }
 
-// MessagePage builds a page from up to size+1 messages. The extra one only marks where the next page starts.
-func MessagePage(messages []api.Message, size int, skipped api.Skipped) api.MessagePage {
-	page := api.MessagePage{Messages: append([]api.Message{}, messages[:min(size, len(messages))]...), Skipped: skipped}
-	if len(messages) > size {
-		page.Next = messages[size].SequenceNumber
+// MessagePage builds a page of size messages, or of api.DefaultPageSize for 0. It asks each for one more, which only marks where the next page starts.
+func MessagePage(size int, each func(most int, yield func(api.Message) bool) (api.Skipped, error)) (api.MessagePage, error) {
+	if size < 0 {
+		return api.MessagePage{}, broker.ErrInvalid.With("max must be at least 1, got %d", size)
 	}
-	return page
+	size = cmp.Or(size, api.DefaultPageSize)
+	messages := []api.Message{}
+	skipped, err := each(size+1, func(m api.Message) bool {
+		messages = append(messages, m)
+		return true
+	})
+	if len(messages) > size {
+		return api.MessagePage{Messages: messages[:size], Next: messages[size].SequenceNumber, Skipped: skipped}, err
+	}
+	return api.MessagePage{Messages: messages, Skipped: skipped}, err
+}
+
+var outcomes = map[model.Consequence]string{
+	model.Committed: "completed", model.RolledBack: "abandoned", model.DeadLettered: "dead_lettered", model.QueueTurned: "queue_disabled",
+	model.Released: "released", model.Refused: "refused", model.Postponed: "postponed", model.Deferred: "deferred",
 }
 
 // Outcome names the result of a settlement.
-func Outcome(c model.Consequence) string {
-	switch c {
-	case model.Committed:
-		return "completed"
-	case model.RolledBack:
-		return "abandoned"
-	case model.DeadLettered:
-		return "dead_lettered"
-	case model.QueueTurned:
-		return "queue_disabled"
-	case model.Released:
-		return "released"
-	case model.Refused:
-		return "refused"
-	case model.Postponed:
-		return "postponed"
-	case model.Deferred:
-		return "deferred"
-	}
-	return "lost"
-}
+func Outcome(c model.Consequence) string { return cmp.Or(outcomes[c], "lost") }
 
 // Receipt converts r.
 func Receipt(r model.Receipt) api.Receipt {
@@ -182,8 +170,7 @@ func DeadLetterError(d *broker.DeadLetter) string {
 func Resubmitted(seq int64, r model.Receipt, err error) api.Resubmitted {
 	result := api.Resubmitted{SequenceNumber: r.SequenceNumber, MessageID: r.MessageID, DeadLetter: seq, Err: err}
 	if err != nil {
-		e := Error(err)
-		result.Error = &e
+		result.Error = new(Error(err))
 	}
 	return result
 }

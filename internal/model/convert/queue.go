@@ -32,20 +32,16 @@ func Queue(q *broker.QueueInfo) api.Queue {
 		ExpireSessions: q.ExpireSessions, Validate: q.ValidateMessages,
 		Session: q.RequiresSession, Duplicates: q.DetectDuplicates, Window: q.DuplicateWindow.String(), ForwardTo: q.ForwardTo, ForwardDeadTo: q.ForwardDeadTo,
 		Acting: FirstFailureLimit(&q.QueueSettings), Services: append([]string{}, q.Services...), Readers: q.Readers, Bytes: q.Bytes,
-		EntriesLost: q.EntriesLost, Open: q.Open, Ended: q.Ended, Transmission: []api.TransmissionTarget{}, ParkedGroups: q.Parked, Parked: []api.ParkedGroup{},
+		EntriesLost: q.EntriesLost, Open: q.Open, Ended: q.Ended, ParkedGroups: q.Parked,
+		ArchiveIn: q.ArchiveDatabase, Jobs: newJobSettings(q.Jobs), Blocked: newBlockedTasks(q), MaxStateSize: q.MaxStateSize,
 	}
-	if j.ArchiveIn = q.ArchiveDatabase; q.ArchiveRetention > 0 {
+	if q.ArchiveRetention > 0 {
 		j.KeepArchive = q.ArchiveRetention.String()
 	}
 	if q.Subscription != nil {
-		j.Rules = []api.Rule{}
-		for _, r := range q.Subscription.Rules {
-			j.Rules = append(j.Rules, Rule(r))
-		}
+		j.Rules = All(q.Subscription.Rules, func(r *broker.Rule) api.Rule { return Rule(*r) })
 	}
-	for _, g := range q.ParkedFirst {
-		j.Parked = append(j.Parked, api.ParkedGroup(g))
-	}
+	j.Parked = All(q.ParkedFirst, func(g *broker.ParkedGroup) api.ParkedGroup { return api.ParkedGroup(*g) })
 	for _, r := range q.DeadReasons {
 		j.Reasons = append(j.Reasons, api.ReasonCount(r))
 	}
@@ -56,11 +52,9 @@ func Queue(q *broker.QueueInfo) api.Queue {
 		j.OnFullTarget = "wait"
 	}
 	setFlowControl(&j, q)
-	j.Jobs = newJobSettings(q.Jobs)
-	j.Blocked, j.MaxStateSize = newBlockedTasks(q), q.MaxStateSize
-	for _, t := range q.Transmit {
-		j.Transmission = append(j.Transmission, api.TransmissionTarget{Target: t.Target, Waiting: t.Waiting, Status: t.Status, NextTry: api.Time(t.NextTry)})
-	}
+	j.Transmission = All(q.Transmit, func(t *broker.TransmitInfo) api.TransmissionTarget {
+		return api.TransmissionTarget{Target: t.Target, Waiting: t.Waiting, Status: t.Status, NextTry: api.Time(t.NextTry)}
+	})
 	return j
 }
 
@@ -76,16 +70,13 @@ func FirstFailureLimit(q *broker.QueueSettings) api.FailureLimit {
 func QueueState(q *broker.QueueInfo, serving map[string][]string) *api.QueueState {
 	s := api.QueueState{
 		Oldest: api.Time(q.Oldest), Hosts: append([]string{}, serving[q.Name]...), DeadBy: append([]string{}, serving[broker.FormatDeadLetterPath(q.Name)]...),
-		HeldBy: []api.Holder{}, WaitingSince: api.Time(q.WaitingSince), Expired: q.Expired,
+		HeldBy: All(q.Holders, newHolder), WaitingSince: api.Time(q.WaitingSince), Expired: q.Expired,
 	}
 	if d := q.Disabled; d != nil {
 		s.Disabled = &api.Disabled{Since: api.Time(d.Since), Reason: d.Reason, Client: d.Client, Failures: d.Failures}
 		if d.Reason == model.DisabledByPoison {
 			s.Disabled.SequenceNumber, s.Disabled.MessageID, s.Disabled.LastError = &d.SequenceNumber, &d.MessageID, &d.LastError
 		}
-	}
-	for i := range q.Holders {
-		s.HeldBy = append(s.HeldBy, newHolder(&q.Holders[i]))
 	}
 	return &s
 }

@@ -1,10 +1,11 @@
 package api
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"parley/broker"
 )
@@ -14,35 +15,21 @@ type Event struct{ broker.Event }
 
 // MarshalJSON implements json.Marshaler.
 func (e Event) MarshalJSON() ([]byte, error) {
-	var b strings.Builder
-	add := func(key string, v any) error {
-		pair, err := json.Marshal(map[string]any{key: v})
+	own := map[string]any{"type": e.Type, "queue": e.Queue, "time": Time(e.Time), "id": e.ID}
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(e.Fields)), func(key string) bool { return own[key] != nil })
+	var pairs [][]byte
+	for _, key := range append([]string{"type", "queue", "time", "id"}, others...) {
+		value, isOwn := own[key]
+		if !isOwn {
+			value = e.Fields[key]
+		} else if value == "" {
+			continue
+		}
+		object, err := json.Marshal(map[string]any{key: value})
 		if err != nil {
-			return err
-		}
-		if b.Len() > 0 {
-			b.WriteByte(',')
-		}
-		b.Write(pair[1 : len(pair)-1])
-		return nil
-	}
-	own := []string{"type", "queue", "time", "id"}
-	values := []any{e.Type, e.Queue, Time(e.Time), e.ID}
-	for i, k := range own {
-		if values[i] == "" {
-			continue
-		}
-		if err := add(k, values[i]); err != nil {
 			return nil, err
 		}
+		pairs = append(pairs, object[1:len(object)-1])
 	}
-	for _, k := range slices.Sorted(maps.Keys(e.Fields)) {
-		if slices.Contains(own, k) {
-			continue
-		}
-		if err := add(k, e.Fields[k]); err != nil {
-			return nil, err
-		}
-	}
-	return []byte("{" + b.String() + "}"), nil
+	return fmt.Appendf(nil, "{%s}", bytes.Join(pairs, []byte(","))), nil
 }

@@ -47,8 +47,7 @@ var lineFields = func() map[string]bool {
 	names["delay"] = true                                                    // a stored message has only its scheduled_time
 	var add func(t reflect.Type)
 	add = func(t reflect.Type) {
-		for i := range t.NumField() {
-			f := t.Field(i)
+		for f := range t.Fields() {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			switch {
 			case name == "-":

@@ -1,6 +1,9 @@
 package broker
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // State is the state of a conversation endpoint, as one of Service Broker's two-letter codes (ST-1).
 type State string
@@ -15,24 +18,13 @@ const (
 	StateClosed               State = "CD" // both sides ended
 )
 
-// Description returns the documented long name of s, such as CONVERSING.
-func (s State) Description() string {
-	switch s {
-	case StateStartedOutbound:
-		return "STARTED_OUTBOUND"
-	case StateConversing:
-		return "CONVERSING"
-	case StateDisconnectedInbound:
-		return "DISCONNECTED_INBOUND"
-	case StateDisconnectedOutbound:
-		return "DISCONNECTED_OUTBOUND"
-	case StateError:
-		return "ERROR"
-	case StateClosed:
-		return "CLOSED"
-	}
-	return string(s)
+var stateDescriptions = map[State]string{
+	StateStartedOutbound: "STARTED_OUTBOUND", StateConversing: "CONVERSING", StateDisconnectedInbound: "DISCONNECTED_INBOUND",
+	StateDisconnectedOutbound: "DISCONNECTED_OUTBOUND", StateError: "ERROR", StateClosed: "CLOSED",
 }
+
+// Description returns the documented long name of s, such as CONVERSING.
+func (s State) Description() string { return cmp.Or(stateDescriptions[s], string(s)) }
 
 // CanSend reports whether SEND is legal in s (SN-2).
 func (s State) CanSend() bool { return s == StateStartedOutbound || s == StateConversing }

@@ -62,8 +62,7 @@ func ExitCode(err error) int {
 	if err == nil {
 		return ExitDone
 	}
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Exit
 	}
 	return ExitFailed

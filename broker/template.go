@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -56,7 +57,7 @@ func (t PluginTemplate) Words() []Setting {
 		own := under("queue", t.Plans[name].Queue.Words())
 		own = slices.DeleteFunc(own, func(s Setting) bool { return slices.Contains(base, s) })
 		for i := range own {
-			own[i].Value = orNone(own[i].Value) // an empty value would read as the template's
+			own[i].Value = cmp.Or(own[i].Value, "none") // an empty value would read as the template's
 		}
 		words = append(words, under("plans."+name, append(own, Setting{"module_bytes", sizeText(t.Plans[name].ModuleBytes)}))...)
 	}

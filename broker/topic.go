@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -89,16 +90,13 @@ func (s *Subscription) words() []Setting {
 
 // String is the rule without its name, as people read it.
 func (r Rule) String() string {
-	text := r.SQL
+	text := cmp.Or(r.SQL, "every message")
 	if len(r.Correlation) > 0 {
 		var parts []string
 		for _, p := range r.Correlation {
 			parts = append(parts, RuleParameter{RuleProperty: p}.String())
 		}
 		text = "correlation {" + strings.Join(parts, ", ") + "}"
-	}
-	if text == "" {
-		text = "every message"
 	}
 	if r.Action != "" {
 		text += "; action " + r.Action

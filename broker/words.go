@@ -114,13 +114,6 @@ func (s Schedule) Words() []Setting {
 	return words
 }
 
-func orNone(value string) string {
-	if value == "" {
-		return "none"
-	}
-	return value
-}
-
 // OnOff formats a boolean as the config file does: on or off.
 func OnOff(on bool) string {
 	if on {
@@ -191,7 +184,7 @@ func Altered(old, now Definition) string {
 	var out []string
 	for _, k := range keys {
 		if was[k] != is[k] {
-			out = append(out, k+" "+orNone(was[k])+" → "+orNone(is[k]))
+			out = append(out, k+" "+cmp.Or(was[k], "none")+" → "+cmp.Or(is[k], "none"))
 		}
 	}
 	return strings.Join(out, ", ")

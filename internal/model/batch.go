@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"time"
 
 	"parley/broker"
@@ -55,9 +54,7 @@ func (e *Effect) SettlesMessage() bool {
 func (e *Effect) RetryText() string { return cmp.Or(e.Text, "the handler asked for a retry") }
 
 // FailsMessage reports whether s dead-letters the whole unit, or commits while it dead-letters or retries one of its messages.
-func FailsMessage(s *Settlement) bool {
-	return Buries(s) || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectRetry })
-}
+func FailsMessage(s *Settlement) bool { return Buries(s) || s.commits(EffectRetry) }
 
 // OwnFailures returns the effects of s that dead-letter or retry single messages, by the index of each message.
 func OwnFailures(s *Settlement) map[int]*Effect {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -72,54 +73,38 @@ func CheckDefinitions(d *broker.Definitions) error {
 
 // CheckQueueSettings returns what is wrong with the settings of one queue.
 func CheckQueueSettings(q *broker.QueueSettings) error {
-	bad := func(what string, v any) error { return broker.ErrInvalid.With("queue %q: %s %v", q.Name, what, v) }
 	errs := []error{checkTopic(q), CheckRateLimit(q), CheckFairness(q), CheckCompression(q), CheckJobs(q)}
-	if q.MaxDelivery < 1 {
-		errs = append(errs, bad("max_delivery_count is at least 1, not", q.MaxDelivery))
+	rejectIf := func(isBroken bool, rule string, got any) {
+		if isBroken {
+			errs = append(errs, broker.ErrInvalid.With("queue %q: %s %v", q.Name, rule, got))
+		}
 	}
-	if q.Poison.On && q.Poison.Rollbacks < 1 {
-		errs = append(errs, bad("poison_message_handling.rollbacks is at least 1, not", q.Poison.Rollbacks))
-	}
-	if q.Poison.Scope != "message" && q.Poison.Scope != "queue" {
-		errs = append(errs, bad("poison_message_handling.scope is message or queue, not", q.Poison.Scope))
-	}
-	if q.Retry.Initial < 0 || q.Retry.Max < 0 || q.Retry.Multiplier < 1 || q.Retry.Jitter < 0 || q.Retry.Jitter > 1 {
-		errs = append(errs, bad("retry needs initial and max ≥ 0, multiplier ≥ 1, jitter 0…1, not", q.Retry))
-	}
-	if q.LockDuration < time.Second || q.LockDuration > 5*time.Minute {
-		errs = append(errs, bad("lock_duration is 1s to 5m, not", q.LockDuration))
-	}
-	if q.MaxMessageSize < 1 || q.MaxMessageSize > GreatestMessageSize {
-		errs = append(errs, bad("max_message_size is 1 byte to 512 MiB, not", q.MaxMessageSize))
-	}
+	rejectIf(q.MaxDelivery < 1, "max_delivery_count is at least 1, not", q.MaxDelivery)
+	rejectIf(q.Poison.On && q.Poison.Rollbacks < 1, "poison_message_handling.rollbacks is at least 1, not", q.Poison.Rollbacks)
+	rejectIf(q.Poison.Scope != "message" && q.Poison.Scope != "queue", "poison_message_handling.scope is message or queue, not", q.Poison.Scope)
+	rejectIf(q.Retry.Initial < 0 || q.Retry.Max < 0 || q.Retry.Multiplier < 1 || q.Retry.Jitter < 0 || q.Retry.Jitter > 1,
+		"retry needs initial and max ≥ 0, multiplier ≥ 1, jitter 0…1, not", q.Retry)
+	rejectIf(q.LockDuration < time.Second || q.LockDuration > 5*time.Minute, "lock_duration is 1s to 5m, not", q.LockDuration)
+	rejectIf(q.MaxMessageSize < 1 || q.MaxMessageSize > GreatestMessageSize, "max_message_size is 1 byte to 512 MiB, not", q.MaxMessageSize)
 	// postpone.lua does not look at the setting before its OUTAGE_MS.
-	if q.ExpectedDuration != 0 && q.ExpectedDuration < 15*time.Minute {
-		errs = append(errs, bad("expected_duration is 15m or more, or 0s for the default, not", q.ExpectedDuration))
-	}
-	if q.MaxStateSize < 0 {
-		errs = append(errs, bad("max_state_size is a number of bytes, or 0 for no limit, not", q.MaxStateSize))
-	}
-	if q.MaxSize < 0 || q.MaxSize > 0 && q.MaxSize < q.MaxMessageSize {
-		errs = append(errs, bad(fmt.Sprintf("max_size is 0 for no limit, or at least its max_message_size of %d, since a larger message would never fit; it is not", q.MaxMessageSize), q.MaxSize))
-	}
+	rejectIf(q.ExpectedDuration != 0 && q.ExpectedDuration < 15*time.Minute,
+		"expected_duration is 15m or more, or 0s for the default, not", q.ExpectedDuration)
+	rejectIf(q.MaxStateSize < 0, "max_state_size is a number of bytes, or 0 for no limit, not", q.MaxStateSize)
+	rejectIf(q.MaxSize < 0 || q.MaxSize > 0 && q.MaxSize < q.MaxMessageSize,
+		fmt.Sprintf("max_size is 0 for no limit, or at least its max_message_size of %d, since a larger message would never fit; it is not", q.MaxMessageSize), q.MaxSize)
 	if q.WaitOnFullTarget && (q.ForwardTo != "" || q.Topic != nil) {
 		errs = append(errs, broker.ErrInvalid.With("queue %q: on_full_target: wait holds a consumer back, and a topic or a queue with forward_to has none; remove one of the two", q.Name))
 	}
-	if q.Durable < 0 {
-		errs = append(errs, bad("durable is the number of replicas that confirm, at least 0, not", q.Durable))
-	}
-	if q.ArchiveRetention != 0 && q.ArchiveRetention < time.Second {
-		errs = append(errs, bad("archive_retention is 1s or more, or 0s for the default, not", q.ArchiveRetention))
-	}
-	if archives := q.Retention && q.Archive; !archives && (q.ArchiveRetention != 0 || q.ArchiveDatabase != "") {
-		errs = append(errs, bad("archive_retention and archive_database need both retention and archive to be on, not", "off"))
-	}
-	if q.KeepDead != 0 && q.KeepDead < ShortestKeepDead {
-		errs = append(errs, bad("dead_letter_retention is 1m or more, or 0s to keep dead letters for ever, not", q.KeepDead))
-	}
-	if q.DetectDuplicates && (q.DuplicateWindow < ShortestDuplicateWindow || q.DuplicateWindow > LongestDuplicateWindow) {
-		errs = append(errs, bad("duplicate_detection_history_time_window is 20s to 168h, not", q.DuplicateWindow))
-	}
+	rejectIf(q.Durable < 0, "durable is the number of replicas that confirm, at least 0, not", q.Durable)
+	rejectIf(q.ArchiveRetention != 0 && q.ArchiveRetention < time.Second,
+		"archive_retention is 1s or more, or 0s for the default, not", q.ArchiveRetention)
+	archives := q.Retention && q.Archive
+	rejectIf(!archives && (q.ArchiveRetention != 0 || q.ArchiveDatabase != ""),
+		"archive_retention and archive_database need both retention and archive to be on, not", "off")
+	rejectIf(q.KeepDead != 0 && q.KeepDead < ShortestKeepDead,
+		"dead_letter_retention is 1m or more, or 0s to keep dead letters for ever, not", q.KeepDead)
+	rejectIf(q.DetectDuplicates && (q.DuplicateWindow < ShortestDuplicateWindow || q.DuplicateWindow > LongestDuplicateWindow),
+		"duplicate_detection_history_time_window is 20s to 168h, not", q.DuplicateWindow)
 	if q.ForwardTo != "" {
 		errs = append(errs, CheckQueueName(q.ForwardTo))
 	}
@@ -135,16 +120,10 @@ func CheckQueueSettings(q *broker.QueueSettings) error {
 	if q.ForwardDeadTo != "" && q.OnDeadLetter == "park" && !q.Jobs.On() {
 		errs = append(errs, broker.ErrForwardOfParked.With("queue %q: what waits behind a dead letter would go on as soon as that is forwarded; take one of the two away", q.Name))
 	}
-	switch q.Said {
-	case "", broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled:
-	default:
-		errs = append(errs, bad("status is active, disabled, send_disabled or receive_disabled (off is what poison handling does), not", strconv.Quote(string(q.Said))))
-	}
-	switch q.OnDeadLetter {
-	case "", "continue", "park", "end":
-	default:
-		errs = append(errs, bad("on_dead_letter is continue, park or end, not", q.OnDeadLetter))
-	}
+	statuses := []broker.QueueStatus{"", broker.QueueActive, broker.QueueDisabled, broker.QueueSendDisabled, broker.QueueReceiveDisabled}
+	rejectIf(!slices.Contains(statuses, q.Said),
+		"status is active, disabled, send_disabled or receive_disabled (off is what poison handling does), not", strconv.Quote(string(q.Said)))
+	rejectIf(!slices.Contains([]string{"", "continue", "park", "end"}, q.OnDeadLetter), "on_dead_letter is continue, park or end, not", q.OnDeadLetter)
 	return errors.Join(errs...)
 }
 

@@ -328,10 +328,7 @@ func (d Deployment) with(v DeployedVersion) Deployment {
 
 // ShortDigest abbreviates a digest for display. It returns "-" for an empty one.
 func ShortDigest(digest string) string {
-	if digest == "" {
-		return "-"
-	}
-	return digest[:min(12, len(digest))]
+	return cmp.Or(digest[:min(12, len(digest))], "-")
 }
 
 // ModuleReference is a plugin's use of a stored module.

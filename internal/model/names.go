@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"parley/broker"
+	"parley/internal/text/english"
 )
 
 // Longest names, in characters (EN-5, MT-1, DG-1).
@@ -124,13 +125,5 @@ func Truncate(s string) string {
 		return v
 	}
 	mark := fmt.Sprintf("… (truncated, %d bytes)", len(s))
-	keep := MaxReasonChars - utf8.RuneCountInString(mark)
-	n := 0
-	for i := range v {
-		if n == keep {
-			return v[:i] + mark
-		}
-		n++
-	}
-	return v
+	return english.FirstRunes(v, MaxReasonChars-utf8.RuneCountInString(mark)) + mark
 }

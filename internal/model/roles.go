@@ -293,8 +293,8 @@ func BackoffOf(u *Unit) Backoff {
 // Unanswered reports whether err is an infrastructure failure rather than an answer: ErrUnreachable, ErrCorrupt, or any error that is
 // not an *Error, such as a cancelled context. Such an error never counts against the caller or a handler (G9).
 func Unanswered(err error) bool {
-	var e *broker.Error
-	if err == nil || !errors.As(err, &e) {
+	e, ok := errors.AsType[*broker.Error](err)
+	if !ok {
 		return err != nil
 	}
 	return e.Is(broker.ErrUnreachable) || e.Is(broker.ErrCorrupt)

@@ -93,40 +93,23 @@ func AutoEnd(s *Settlement) {
 }
 
 // Buries reports whether s dead-letters the whole unit or any of its messages.
-func Buries(s *Settlement) bool {
-	if s.Verdict != VerdictCommit {
-		return s.Verdict == VerdictDeadLetter
-	}
-	for i := range s.Effects {
-		if s.Effects[i].Kind == EffectDeadLetter {
-			return true
-		}
-	}
-	return false
-}
+func Buries(s *Settlement) bool { return s.Verdict == VerdictDeadLetter || s.commits(EffectDeadLetter) }
 
 // Defers reports whether s defers any message.
-func Defers(s *Settlement) bool {
-	return s.Verdict == VerdictDefer || s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectDefer })
+func Defers(s *Settlement) bool { return s.Verdict == VerdictDefer || s.commits(EffectDefer) }
+
+// commits reports whether s is a commit with an effect of that kind.
+func (s *Settlement) commits(kind EffectKind) bool {
+	return s.Verdict == VerdictCommit && slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == kind })
 }
 
 // buries reports whether effects dead-letter message i of the unit.
 func buries(effects []Effect, i int) bool {
-	for k := range effects {
-		if effects[k].Kind == EffectDeadLetter && effects[k].Index == i {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(effects, func(e Effect) bool { return e.Kind == EffectDeadLetter && e.Index == i })
 }
 
 func ends(effects []Effect, conversation string) bool {
-	for i := range effects {
-		if effects[i].Kind == EffectEnd && effects[i].Conversation == conversation {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(effects, func(e Effect) bool { return e.Kind == EffectEnd && e.Conversation == conversation })
 }
 
 // TransmitBackoff is the pause before the next try after n refusals in a row: 4, 8, 16, 32, then 64 s (TX-2).

@@ -39,7 +39,8 @@ func checkTopic(q *broker.QueueSettings) error {
 		plain.OnDeadLetter = q.OnDeadLetter
 	}
 	plain.RateLimit, plain.Fairness = q.RateLimit, q.Fairness // rejected by their own checks
-	if diff := broker.Altered(plain, bare(*q)); diff != "" {
+	plain.Topic = q.Topic
+	if diff := broker.Altered(plain, *q); diff != "" {
 		errs = append(errs, broker.ErrInvalid.With("topic %q: nobody receives from it, so it has no such setting: %s; give it to the subscriptions", q.Name, diff))
 	}
 	if d := q.Topic.FilterDialect; d != "" && d != DialectAzure {
@@ -51,20 +52,14 @@ func checkTopic(q *broker.QueueSettings) error {
 	return errors.Join(errs...)
 }
 
-// bare returns q without its topic-only settings.
-func bare(q broker.QueueSettings) broker.QueueSettings {
-	q.Topic = &broker.Topic{}
-	return q
-}
-
 func uniqueRules(q *broker.QueueSettings) error {
 	seen := map[string]bool{}
 	for _, r := range q.Subscription.Rules {
-		if key := strings.ToLower(r.Name); seen[key] {
+		key := strings.ToLower(r.Name)
+		if seen[key] {
 			return broker.ErrInvalid.With("subscription %q: the rule %q is defined twice; names of rules are the same in any case", q.Name, r.Name)
-		} else {
-			seen[key] = true
 		}
+		seen[key] = true
 	}
 	return nil
 }

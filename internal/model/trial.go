@@ -30,8 +30,7 @@ func TallyOf(u *Unit, s *Settlement) Tally {
 		return FailedTally(u)
 	}
 	failures := OwnFailures(s)
-	hasDeadLetter := slices.ContainsFunc(s.Effects, func(e Effect) bool { return e.Kind == EffectDeadLetter })
-	if len(failures) == len(u.Messages) && !hasDeadLetter { // as after one failed call for the whole batch
+	if len(failures) == len(u.Messages) && !Buries(s) { // as after one failed call for the whole batch
 		return FailedTally(u)
 	}
 	return Tally{Units: int64(len(u.Messages)), Failed: int64(len(failures))}
@@ -139,12 +138,7 @@ func (d Deployment) withTried(v DeployedVersion) Deployment {
 func (d Deployment) IsStaged() bool { return d.Canary.Digest != "" && d.Canary.Share == 0 }
 
 // OnTrial returns the digest of the version that is on trial, "" when none is.
-func (d Deployment) OnTrial() string {
-	if d.Canary.Digest != "" {
-		return d.Canary.Digest
-	}
-	return d.Shadow
-}
+func (d Deployment) OnTrial() string { return cmp.Or(d.Canary.Digest, d.Shadow) }
 
 // Promote returns d with the version on trial as the one that runs. ErrNoTrial.
 func (d Deployment) Promote() (Deployment, error) {

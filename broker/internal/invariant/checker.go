@@ -1,8 +1,10 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"slices"
 
 	"parley/broker"
 	"parley/internal/model"
@@ -62,7 +64,8 @@ func NewChecker(path string, readers map[string]bool) *Checker {
 // Messages returns how many of the messages seen belong to a counter.
 func (c *Checker) Messages() int64 { return c.messages }
 
-func (c *Checker) report(r Rule, a About, want, got any) {
+// Report records a breach of r.
+func (c *Checker) Report(r Rule, a About, want, got any) {
 	d := Difference{Difference: broker.Difference{Queue: c.path, Want: fmt.Sprint(want), Got: fmt.Sprint(got)}, Broken: r, About: a}
 	d.Rule = d.Fill(r.Words)
 	c.found = append(c.found, d)
@@ -72,7 +75,7 @@ func (c *Checker) report(r Rule, a About, want, got any) {
 func (c *Checker) Row(m *model.StoredMessage) {
 	if !m.Ended {
 		for _, k := range counters {
-			if k.has(m.Place) {
+			if slices.Contains(k.places, m.Place) {
 				*k.of(&c.counts)++
 				c.messages++
 			}
@@ -82,39 +85,34 @@ func (c *Checker) Row(m *model.StoredMessage) {
 	case model.PlaceTransit, model.PlaceTransDead, model.PlaceRetained:
 		return // copies of what other places have, with numbers of their own
 	case model.PlaceAstray:
-		c.report(Placed, aboutRow(m), "a place", "astray")
+		c.Report(Placed, AboutRow(m), "a place", "astray")
 	case model.PlaceHeld:
 		if !c.readers[m.Holder] {
-			c.report(MessageHeld, aboutRow(m), "a reader", m.Holder)
+			c.Report(MessageHeld, AboutRow(m), "a reader", m.Holder)
 		}
 		if m.LockName != "" {
 			c.held[m.LockName]++
 		}
 	case model.PlaceRetry:
-		c.resting[unitOf(m)] = true
+		c.resting[UnitOf(m)] = true
 	}
-	if c.last != nil && same(m, c.last) {
-		a := aboutRow(m)
+	if c.last != nil && SameMessage(m, c.last) {
+		a := AboutRow(m)
 		a.Other = RowName(c.last)
-		c.report(OnePlace, a, "one place", "also "+string(m.Place))
+		c.Report(OnePlace, a, "one place", "also "+string(m.Place))
 	} else if !m.ExpiresAt.IsZero() && m.Place != model.PlaceDeferred && m.Place != model.PlaceScheduled { // these do not expire (TL-8), or not yet
 		c.expiring++
 	}
 	c.last = m
 }
 
-// same reports whether two rows are of one message: dead letters are stored under refs of their own.
-func same(m, o *model.StoredMessage) bool {
+// SameMessage reports whether two rows are of one message: dead letters are stored under refs of their own.
+func SameMessage(m, o *model.StoredMessage) bool {
 	return m.Ref == o.Ref && (m.Place == model.PlaceDead) == (o.Place == model.PlaceDead)
 }
 
-// unitOf names the unit that a message belongs to: its group, or itself.
-func unitOf(m *model.StoredMessage) string {
-	if m.LockName != "" {
-		return m.LockName
-	}
-	return m.Ref
-}
+// UnitOf names the unit that a message belongs to: its group, or itself.
+func UnitOf(m *model.StoredMessage) string { return cmp.Or(m.LockName, m.Ref) }
 
 // missing holds the expected and actual texts for each kind of dangling reference.
 var missing = map[Rule]struct{ want, got string }{
@@ -136,7 +134,7 @@ func (c *Checker) Missing(r Rule, a About) {
 		c.counts.Scheduled++
 	}
 	d := Difference{About: a}
-	c.report(r, a, d.Fill(missing[r].want), d.Fill(missing[r].got))
+	c.Report(r, a, d.Fill(missing[r].want), d.Fill(missing[r].got))
 }
 
 // End runs the checks that need the whole entity, and returns all differences found.
@@ -149,7 +147,7 @@ func (c *Checker) End(r Rest) []Difference {
 	}
 	for _, name := range r.Pauses {
 		if !groups[name] && !c.resting[name] {
-			c.report(PauseUsed, About{Ref: name}, name, "nothing rests")
+			c.Report(PauseUsed, About{Ref: name}, name, "nothing rests")
 		}
 	}
 	for _, k := range counters {
@@ -159,10 +157,10 @@ func (c *Checker) End(r Rest) []Difference {
 		c.counter(k, k.Name)
 	}
 	if r.Expiring != nil && *r.Expiring != c.expiring {
-		c.report(Expiring, About{}, c.expiring, *r.Expiring)
+		c.Report(Expiring, About{}, c.expiring, *r.Expiring)
 	}
 	if r.Index != nil && *r.Index != c.messages {
-		c.report(Indexed, About{}, c.messages, *r.Index)
+		c.Report(Indexed, About{}, c.messages, *r.Index)
 	}
 	return c.found
 }

@@ -1,8 +1,6 @@
 package invariant
 
 import (
-	"slices"
-
 	"parley/broker"
 	"parley/internal/model"
 )
@@ -32,10 +30,8 @@ var counters = []placeCounter{
 	{"transfer_dead_letter", "transfer_dead_letter", "transfer dead letters", func(c *broker.Counts) *int64 { return &c.TransferDeadLetter }, []model.Place{model.PlaceTransDead}},
 }
 
-func (k placeCounter) has(p model.Place) bool { return slices.Contains(k.places, p) }
-
 func (c *Checker) counter(k Counter, word string) {
 	if k.Got != k.Want {
-		c.report(Counted, About{Name: word, Counter: k.Name, Other: k.Of}, k.Want, k.Got)
+		c.Report(Counted, About{Name: word, Counter: k.Name, Other: k.Of}, k.Want, k.Got)
 	}
 }

@@ -55,7 +55,7 @@ func RowName(m *model.StoredMessage) string {
 	return fmt.Sprintf("%s (#%d %s)", id, m.SequenceNumber, m.Place)
 }
 
-// aboutRow is a difference about one row.
-func aboutRow(m *model.StoredMessage) About {
+// AboutRow is a difference about one row.
+func AboutRow(m *model.StoredMessage) About {
 	return About{Name: RowName(m), Ref: m.Ref, Place: m.Place, Group: m.LockName, Reader: m.Holder}
 }

@@ -1,4 +1,4 @@
-package invariant
+package invariant_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/internal/brokertest/wholecheck"
+	. "parley/broker/internal/invariant"
 	"parley/internal/model"
 )
 
@@ -256,7 +258,7 @@ var broken = []struct {
 }
 
 func TestASoundQueueKeepsAllRules(t *testing.T) {
-	if d := Check(sound()); len(d) > 0 {
+	if d := wholecheck.Check(sound()); len(d) > 0 {
 		t.Errorf("a sound queue has differences: %v", d)
 	}
 }
@@ -269,7 +271,7 @@ func TestEachRuleIsAskedOfASnapshot(t *testing.T) {
 		t.Run(c.rule.Words, func(t *testing.T) {
 			s := sound()
 			c.spoil(&s)
-			found := Check(s)
+			found := wholecheck.Check(s)
 			if len(found) != 1 || found[0].Broken != c.rule {
 				t.Fatalf("got %v, want a breach of this rule alone", found)
 			}

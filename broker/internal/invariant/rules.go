@@ -1,5 +1,5 @@
 // Package invariant defines the invariants that a queue's stored state must satisfy at all times. `parley audit` and the
-// conformance suite check this one list: [Checker] takes messages row by row, [Check] a whole Snapshot.
+// conformance suite check this one list: [Checker] takes messages row by row, and package brokertest/wholecheck a whole Snapshot.
 package invariant
 
 import "slices"

@@ -1,4 +1,5 @@
-package invariant
+// Package wholecheck checks a whole Snapshot against the rules of package invariant, including those that audit cannot check row by row.
+package wholecheck
 
 import (
 	"cmp"
@@ -7,16 +8,17 @@ import (
 	"slices"
 
 	"parley/broker"
+	"parley/broker/internal/invariant"
 	"parley/internal/model"
 )
 
 // Check verifies a whole Snapshot against all rules and returns the violations.
-func Check(s model.Snapshot) []Difference {
+func Check(s model.Snapshot) []invariant.Difference {
 	readers := make(map[string]bool, len(s.Readers))
 	for name := range s.Readers {
 		readers[name] = true
 	}
-	w := &wholeCheck{Checker: NewChecker(s.Queue, readers), s: s, backlog: map[string]int{}, dead: map[int64]bool{}}
+	w := &wholeCheck{Checker: invariant.NewChecker(s.Queue, readers), s: s, backlog: map[string]int{}, dead: map[int64]bool{}}
 	for _, m := range byMessage(s.Messages) {
 		w.Row(m)
 	}
@@ -27,7 +29,7 @@ func Check(s model.Snapshot) []Difference {
 	for _, g := range groups {
 		w.oneState(g)
 	}
-	return w.End(Rest{Groups: slices.Values(groups), Pauses: slices.Sorted(maps.Keys(s.Retry)), DeadLetters: w.dead, Counts: s.Counts, Expiring: s.Expiring})
+	return w.End(invariant.Rest{Groups: slices.Values(groups), Pauses: slices.Sorted(maps.Keys(s.Retry)), DeadLetters: w.dead, Counts: s.Counts, Expiring: s.Expiring})
 }
 
 // byMessage sorts rows so that those of one message are adjacent.
@@ -50,27 +52,27 @@ func byMessage(rows []model.StoredMessage) []*model.StoredMessage {
 
 // wholeCheck checks the rules that need the entire Snapshot.
 type wholeCheck struct {
-	*Checker
+	*invariant.Checker
 	s       model.Snapshot
 	backlog map[string]int // lock name → rows in its backlog
 	dead    map[int64]bool // numbers of dead letters
 }
 
 // groups gathers what the Snapshot holds about each group.
-func (w *wholeCheck) groups() []Group {
+func (w *wholeCheck) groups() []invariant.Group {
 	names := map[string]int{} // lock name → occurrences in the ready list
 	for _, g := range w.s.Ready {
 		if names[g]++; names[g] == 2 {
-			w.report(ReadyOnce, About{Group: g}, "once", "twice")
+			w.Report(invariant.ReadyOnce, invariant.About{Group: g}, "once", "twice")
 		}
 	}
 	ready := maps.Clone(names)
 	for _, others := range []map[string]int{keys(w.s.Locks), keys(w.s.Parked), w.backlog} {
 		maps.Copy(names, others)
 	}
-	var out []Group
+	var out []invariant.Group
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		g := Group{Name: name, Backlog: w.backlog[name], Ready: ready[name] > 0}
+		g := invariant.Group{Name: name, Backlog: w.backlog[name], Ready: ready[name] > 0}
 		g.Lock, g.Locked = w.s.Locks[name]
 		g.Text = fmt.Sprintf("%+v", g.Lock)
 		if g.Lock.Holder == "" || g.Lock.More { // a Snapshot does not include a lock's backlog count
@@ -84,26 +86,26 @@ func (w *wholeCheck) groups() []Group {
 }
 
 // oneState: a group is in one state, and has a lock only while it needs one.
-func (w *wholeCheck) oneState(g Group) {
+func (w *wholeCheck) oneState(g invariant.Group) {
 	if !g.Locked {
 		return
 	}
-	a, l := About{Group: g.Name}, g.Lock
+	a, l := invariant.About{Group: g.Name}, g.Lock
 	switch {
 	case l.Holder != "" && (l.BackingOff || l.Parked):
 		a.Other = "held and parked"
 	case l.BackingOff && l.Parked:
 		a.Other = "parked and held up"
 	case l.Holder != "" && g.Pause:
-		a.Other = restsAllTheSame
+		a.Other = invariant.RestsAllTheSame
 	case l.BackingOff && g.Ready:
-		a.Other = readyAllTheSame
+		a.Other = invariant.ReadyAllTheSame
 	}
 	if a.Other != "" {
-		w.report(OneState, a, "one state", a.Other)
+		w.Report(invariant.OneState, a, "one state", a.Other)
 	}
 	if l.Holder == "" && !l.Parked && g.Backlog == 0 {
-		w.report(LockNeeded, a, "something that waits", "nothing")
+		w.Report(invariant.LockNeeded, a, "something that waits", "nothing")
 	}
 }
 
@@ -128,18 +130,18 @@ func (w *wholeCheck) rows() {
 			w.inBacklog(m, last)
 		case model.PlaceRetry:
 			w.inBacklog(m, last)
-			if _, kept := w.s.Retry[unitOf(m)]; !kept {
-				w.report(PauseKept, aboutRow(m), "a pause", "none")
+			if _, kept := w.s.Retry[invariant.UnitOf(m)]; !kept {
+				w.Report(invariant.PauseKept, invariant.AboutRow(m), "a pause", "none")
 			}
 		case model.PlaceHeld:
 			w.inUnit(m)
 		case model.PlaceDead:
 			w.dead[m.SequenceNumber] = true
 		}
-		if o := numbers[m.SequenceNumber]; o != nil && !same(o, m) {
-			a := aboutRow(m)
-			a.Other = RowName(o)
-			w.report(OneNumber, a, "another number", m.SequenceNumber)
+		if o := numbers[m.SequenceNumber]; o != nil && !invariant.SameMessage(o, m) {
+			a := invariant.AboutRow(m)
+			a.Other = invariant.RowName(o)
+			w.Report(invariant.OneNumber, a, "another number", m.SequenceNumber)
 		}
 		numbers[m.SequenceNumber] = m
 	}
@@ -148,18 +150,18 @@ func (w *wholeCheck) rows() {
 func (w *wholeCheck) inBacklog(m *model.StoredMessage, last map[string]int64) {
 	if m.LockName == "" {
 		if m.Place == model.PlaceBacklog {
-			w.report(Grouped, aboutRow(m), "a group", "none")
+			w.Report(invariant.Grouped, invariant.AboutRow(m), "a group", "none")
 		}
 		return
 	}
 	w.backlog[m.LockName]++
 	if g, open := w.s.Conversations[m.Conversation]; open && g != m.LockName {
-		w.report(OwnGroup, aboutRow(m), g, m.LockName)
+		w.Report(invariant.OwnGroup, invariant.AboutRow(m), g, m.LockName)
 	}
 	list := fmt.Sprintf("%s/%s/%c", m.LockName, m.Conversation, rank(m.Kind))
 	number := cmp.Or(m.OldNumber, m.SequenceNumber) // a resubmitted message may be back at its old position
 	if number < last[list] {
-		w.report(InOrder, aboutRow(m), number, last[list])
+		w.Report(invariant.InOrder, invariant.AboutRow(m), number, last[list])
 	}
 	last[list] = number
 }
@@ -178,10 +180,10 @@ func (w *wholeCheck) inUnit(m *model.StoredMessage) {
 		return // reported as a separate difference
 	}
 	if l := w.s.Locks[m.LockName]; m.LockName != "" && l.Holder != m.Holder && !slices.Contains(l.Shared, m.Holder) {
-		w.report(HolderHasLock, aboutRow(m), m.Holder, l.Holder)
+		w.Report(invariant.HolderHasLock, invariant.AboutRow(m), m.Holder, l.Holder)
 	}
-	if unit := unitOf(m); !slices.ContainsFunc(r.Units, func(u model.UnitSnapshot) bool { return u.Name == unit }) {
-		w.report(Recorded, aboutRow(m), unit, "none")
+	if unit := invariant.UnitOf(m); !slices.ContainsFunc(r.Units, func(u model.UnitSnapshot) bool { return u.Name == unit }) {
+		w.Report(invariant.Recorded, invariant.AboutRow(m), unit, "none")
 	}
 }
 
@@ -191,13 +193,13 @@ func (w *wholeCheck) records() {
 	held := map[holding]bool{}
 	for i := range w.s.Messages {
 		if m := &w.s.Messages[i]; m.Place == model.PlaceHeld {
-			held[holding{unitOf(m), m.Holder}] = true
+			held[holding{invariant.UnitOf(m), m.Holder}] = true
 		}
 	}
 	for name, r := range w.s.Readers {
 		for _, u := range r.Units {
 			if !held[holding{u.Name, name}] {
-				w.report(RecordHeld, About{Reader: name}, "what it holds", u.Name)
+				w.Report(invariant.RecordHeld, invariant.About{Reader: name}, "what it holds", u.Name)
 			}
 		}
 	}
@@ -212,7 +214,7 @@ func (w *wholeCheck) attempts() {
 		}
 	}
 	if w.s.Attempts > failed {
-		w.report(Attempts, About{}, failed, w.s.Attempts)
+		w.Report(invariant.Attempts, invariant.About{}, failed, w.s.Attempts)
 	}
 }
 
@@ -226,6 +228,6 @@ func (w *wholeCheck) awake(m *model.StoredMessage) {
 	case m.Place == model.PlaceBack,
 		m.Place == model.PlaceUnread && !locked,
 		m.Place == model.PlaceBacklog && l.Holder == "" && !l.BackingOff && !l.Parked:
-		w.report(Awake, aboutRow(m), "awake", "asleep")
+		w.Report(invariant.Awake, invariant.AboutRow(m), "awake", "asleep")
 	}
 }

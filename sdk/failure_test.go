@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"parley/internal/model/sbxml"
+	"parley/internal/testkit/errorbody"
 	"parley/sdk"
 )
 
@@ -18,7 +19,7 @@ func TestFailureIsWhatTheBrokerWrites(t *testing.T) {
 		{-2147483648, "caf\u00e9 \u202e \U0001f600"},
 		{1, "\x00\x1b\xff\uffff"},
 	} {
-		body := sbxml.Encode(f.Code, f.Description)
+		body := errorbody.Encode(f.Code, f.Description)
 		if got := f.Body(); string(got) != string(body) {
 			t.Errorf("got  %s\nwant %s", got, body)
 		}

@@ -142,7 +142,7 @@ func TestJobHistoryFaults(t *testing.T) {
 			return must(postgres.MigrateWithHistory(d.ctx, pg.URL, namespace, pg.Name, false))
 		}
 		doctor := func() []api.Finding {
-			return inadmin.DiagnoseDatabase(d.ctx, postgres.Options{Name: "shop", URL: pg.URL, Namespace: namespace})
+			return inadmin.DiagnoseDatabases(d.ctx, []postgres.Options{{Name: "shop", URL: pg.URL, Namespace: namespace}}, 1)
 		}
 		const remedy = "CREATE EXTENSION pg_trgm"
 		d.says("the migration", migrate(), remedy)

@@ -43,7 +43,7 @@ func TestJobHistoryRows(t *testing.T) {
 		operator := must(admin.New(d.client).WithHistory("shop", d.pg.URL))
 		d.says("a search", must(operator.SearchJobs(d.ctx, api.JobSearchRequest{Words: "Łódź"})).Incomplete, "rejects that value")
 		d.equal("forgotten", len(must(operator.ForgetJob(d.ctx, api.JobRef{Queue: "in", ID: "Łódź"})).UIDs), 1)
-		d.says("doctor", inadmin.DiagnoseDatabase(d.ctx, western), "WIN1252")
+		d.says("doctor", inadmin.DiagnoseDatabases(d.ctx, []postgres.Options{western}, 1), "WIN1252")
 	})
 
 	withReceipts := func(t *testing.T) historyDesk {

@@ -23,7 +23,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/model"
-	"parley/internal/model/sbxml"
+	"parley/internal/testkit/errorbody"
 	"parley/internal/workflow"
 )
 
@@ -68,7 +68,7 @@ func everythingWith(t *testing.T, compact bool) *bundle {
 	sent.Properties["Tracestate"] = "malformed"
 	m := message("m1", 0, sent.Properties)
 	m.Conversation, m.Group, m.SessionID, m.Type = targetHandle, "order-17", "session", "type"
-	m.WaitingSince, m.Kind, m.Body = epoch, broker.KindError, sbxml.Encode(409, "no stock")
+	m.WaitingSince, m.Kind, m.Body = epoch, broker.KindError, errorbody.Encode(409, "no stock")
 	res := failed(model.ReasonTrap, "unreachable")
 	res.Trap, res.Fuel, res.Logs = "unreachable", 10, make([]model.LogLine, maxEvents+1)
 	res.Telemetry = &host.GuestTelemetry{Dropped: 1}

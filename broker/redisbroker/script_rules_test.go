@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
+	"parley/broker/internal/brokertest"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/scripts"
 	"parley/internal/model"
@@ -26,7 +27,7 @@ func TestTheScriptsDecideAsGoDoes(t *testing.T) {
 			for _, p := range []int{1, 4, 5, 6} {
 				for _, limits := range [][2]int{{0, 0}, {10, 0}, {0, 5}, {10, 5}, {5, 5}, {1, 1}} {
 					for _, is := range [][2]bool{{false, false}, {true, false}, {false, true}, {true, true}} {
-						want := model.DecideFailure(d, p, is[0], is[1], limits[0], limits[1])
+						want := brokertest.DecideFailure(d, p, is[0], is[1], limits[0], limits[1])
 						got := evalText(t, c, rule, d, p, record.Flag(is[0]), record.Flag(is[1]), limits[0], limits[1])
 						if got != string(want) {
 							t.Errorf("deliveries %d, rollbacks %d, expired and several %v, limits %v: the script says %q, Go %q", d, p, is, limits, got, want)
@@ -114,7 +115,7 @@ func TestTheScriptsBackOffAsGoDoes(t *testing.T) {
 		for n := 1; n <= 8; n++ {
 			p.step(false, "redis HSET {ns/a}:txl B T1|9999999", nil)
 			reply := p.step(true, "txfail a B T1 off", nil)[0]
-			want := fmt.Sprint("reply ", 1_000_000+model.TransmitBackoff(n).Milliseconds())
+			want := fmt.Sprint("reply ", 1_000_000+brokertest.TransmitBackoff(n).Milliseconds())
 			if reply != want {
 				t.Errorf("refusal %d: got %q, want %q", n, reply, want)
 			}

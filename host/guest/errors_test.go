@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"parley/broker"
-	"parley/internal/model/sbxml"
+	"parley/internal/testkit/errorbody"
 	"parley/internal/testkit/tier"
 )
 
@@ -13,7 +13,7 @@ func TestPluginReadsErrorsAndKnowsZones(t *testing.T) {
 	tier.Slow(t)
 	tier.NoRace(t)
 	p := load(t, goGuest(t, "testdata/errors"), Options{})
-	m := dialogMessage(string(sbxml.Encode(-8489, "the lifetime < is over")))
+	m := dialogMessage(string(errorbody.Encode(-8489, "the lifetime < is over")))
 	m.Kind = broker.KindError
 	r := p.Run(t.Context(), invocation(m))
 	wantCommit(t, r)

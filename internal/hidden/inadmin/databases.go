@@ -11,13 +11,8 @@ import (
 	"parley/internal/text/english"
 )
 
-// DiagnoseDatabase checks the version and schema of a database, and the privileges of the role that hosts connect as. It changes nothing.
-func DiagnoseDatabase(ctx context.Context, opt postgres.Options) []api.Finding {
-	return databaseFindings("database "+opt.Name, new(postgres.Diagnose(ctx, opt.URL, opt.Namespace)))
-}
-
-// DiagnoseDatabases is DiagnoseDatabase for the databases of a config file. It also compares the connections that so many hosts with
-// that file may open with the limits of PostgreSQL.
+// DiagnoseDatabases checks the version and schema of a config file's databases, and the privileges of the role that hosts connect as. It also
+// compares the connections that so many hosts with that file may open with the limits of PostgreSQL. It changes nothing.
 func DiagnoseDatabases(ctx context.Context, databases []postgres.Options, hosts int) (findings []api.Finding) {
 	found := make([]postgres.Diagnosis, len(databases))
 	perHost := map[string]int{} // by server

@@ -1,4 +1,4 @@
-// Package sbxml writes and reads the body of Service Broker's Error message.
+// Package sbxml reads the body of Service Broker's Error message.
 //
 // The body is the one the Service Broker documentation shows: a declaration, a root element Error in the namespace
 // http://schemas.microsoft.com/SQL/ServiceBroker, and in it Code, an integer, and Description, the text. It is written

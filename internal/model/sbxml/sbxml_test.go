@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/internal/model/validate/wellformed"
+	"parley/internal/testkit/errorbody"
 )
 
 // The example of the Service Broker documentation, laid out as it is there.
@@ -31,7 +32,7 @@ func TestDocumentedExample(t *testing.T) {
 	}
 	// The documentation reformats its example for readability; what is written has no space between the elements.
 	want := strings.ReplaceAll(strings.TrimSpace(documented), ">\n<", "><")
-	if got := string(Encode(12, documentedText)); got != want {
+	if got := string(errorbody.Encode(12, documentedText)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
@@ -51,7 +52,7 @@ func TestEncode(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got := string(Encode(test.code, test.text))
+			got := string(errorbody.Encode(test.code, test.text))
 			if !strings.HasPrefix(got, `<?xml version="1.0"?><Error xmlns="http://schemas.microsoft.com/SQL/ServiceBroker"><Code>`) || !strings.HasSuffix(got, test.want+"</Error>") {
 				t.Errorf("got %s, want %s at its end", got, test.want)
 			}
@@ -115,7 +116,7 @@ func TestParseRefuses(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(documented))
-	f.Add(Encode(-9615, "<&>\r\n"))
+	f.Add(errorbody.Encode(-9615, "<&>\r\n"))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		code, text, err := Parse(body)
 		if err != nil {
@@ -124,7 +125,7 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		if again, same, err := Parse(Encode(code, text)); again != code || same != text || err != nil {
+		if again, same, err := Parse(errorbody.Encode(code, text)); again != code || same != text || err != nil {
 			t.Fatalf("%q: %d, %q read back as %d, %q, %v", body, code, text, again, same, err)
 		}
 	})
@@ -134,7 +135,7 @@ func FuzzEncode(f *testing.F) {
 	f.Add(12, documentedText)
 	f.Add(-8489, "a\x00\xff]]>&#0;\r")
 	f.Fuzz(func(t *testing.T, code int, text string) {
-		if err := wellformed.XML(Encode(code, text)); err != nil {
+		if err := wellformed.XML(errorbody.Encode(code, text)); err != nil {
 			t.Fatalf("%d, %q: %v", code, text, err)
 		}
 	})

@@ -1,4 +1,5 @@
-package sbxml
+// Package errorbody writes the body of Service Broker's Error message as the scripts do, for tests of its readers. Package sbxml has the format.
+package errorbody
 
 import (
 	"strconv"

@@ -2,7 +2,6 @@ package filter
 
 import (
 	"fmt"
-	"strings"
 )
 
 // Action changes the properties of a copy that a subscription gets.
@@ -121,17 +120,4 @@ func (s statement) applySystem(m *Message, v Value) error {
 	}
 	m.system[system] = converted
 	return nil
-}
-
-// String formats the action as text that compiles to an equivalent action.
-func (a *Action) String() string {
-	var texts []string
-	for _, s := range a.statements {
-		if s.value == nil {
-			texts = append(texts, "REMOVE "+s.property.String())
-		} else {
-			texts = append(texts, "SET "+s.property.String()+" = "+s.value.String())
-		}
-	}
-	return strings.Join(texts, "; ")
 }

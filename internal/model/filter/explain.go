@@ -10,7 +10,7 @@ import (
 // Part is the evaluation result of one subexpression of a filter.
 type Part struct {
 	Depth   int     // 0 is the whole filter, whose parts follow it with 1
-	Text    string  // the part as Filter.String writes it
+	Text    string  // the part as SQL, with parentheses where they are needed
 	Verdict Verdict // Unknown if it failed or was skipped
 	Passed  bool    // skipped by short-circuit evaluation
 	Err     error   // the *Failure, or nil

@@ -102,10 +102,6 @@ func (n *node) contains(wanted func(*node) bool) bool {
 	return wanted(n) || slices.ContainsFunc(n.parts, func(part *node) bool { return part.contains(wanted) })
 }
 
-// String is the filter as SQL, with parentheses where they are needed. It is not always the text that was compiled, and may be longer; it means the
-// same.
-func (f *Filter) String() string { return f.root.String() }
-
 // CheckName validates the name of a rule.
 func CheckName(name string) error {
 	switch n := utf8.RuneCountInString(name); {

@@ -145,9 +145,6 @@ func checkSchemas(kind string, schemas [][]byte) error {
 	return nil
 }
 
-// Kind returns the kind the validator was compiled for.
-func (v Validator) Kind() string { return cmp.Or(v.kind, None) }
-
 // Letter returns what a queue shows in its column validation: N, E or X.
 func (v Validator) Letter() string {
 	switch v.kind {

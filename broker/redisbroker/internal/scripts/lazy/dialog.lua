@@ -127,7 +127,7 @@ function append_system(c, now, h, conv, k, rest, body, cseq)
 end
 
 local function xml_escape(s)
-  -- XML cannot hold most control characters, so they become U+FFFD, as in package sbxml.
+  -- XML cannot hold most control characters, so they become U+FFFD, as in package testkit/errorbody.
   s = s:gsub('%c', function(control) return find('\t\n\r\127', control, 1, true) and control or '\239\191\189' end)
   return (s:gsub('[&<>"]', {['&'] = '&amp;', ['<'] = '&lt;', ['>'] = '&gt;', ['"'] = '&quot;'}))
 end

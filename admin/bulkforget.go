@@ -70,15 +70,8 @@ func (r *bulkRun) forgetOne(ctx context.Context, ref api.JobRef) error {
 	}
 	r.noteLeft(forgotten.Left...)
 	r.update(func(b *bulkRecord) {
-		switch b.Conversations += int64(len(forgotten.Conversations)); {
-		case errors.Is(err, broker.ErrUnknownJob):
-			b.Gone++
-		case err != nil:
-			b.Rejected++
-			b.addError(fmt.Sprintf("%s, job %s", ref.Queue, ref.ID), err)
-		default:
-			b.Done++
-		}
+		b.Conversations += int64(len(forgotten.Conversations))
+		b.countJob(ref, err, errors.Is(err, broker.ErrUnknownJob))
 	})
 	return nil
 }

@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -175,17 +174,22 @@ func (r *bulkRun) actOnJob(ctx context.Context, job *api.Job, words jobhistory.W
 	}
 	r.update(func(b *bulkRecord) {
 		b.After = number
-		switch {
-		case errors.Is(err, broker.ErrJobStatus), errors.Is(err, broker.ErrUnknownJob):
-			b.Gone++
-		case err != nil:
-			b.Rejected++
-			b.addError(fmt.Sprintf("%s, job %s", job.Queue, job.ID), err)
-		default:
-			b.Done++
-		}
+		b.countJob(job.JobRef, err, isJobGone(err))
 	})
 	return nil
+}
+
+// countJob adds the outcome for one job. isGone says that somebody else has already handled it.
+func (r *bulkRecord) countJob(job api.JobRef, err error, isGone bool) {
+	switch {
+	case isGone:
+		r.Gone++
+	case err != nil:
+		r.Rejected++
+		r.addError(fmt.Sprintf("%s, job %s", job.Queue, job.ID), err)
+	default:
+		r.Done++
+	}
 }
 
 // applyTo leaves a job alone that has left the filter's status or version since the search, or whose id has been used again.

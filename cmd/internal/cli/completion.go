@@ -83,19 +83,6 @@ func (c completion) addTo(cmd *cobra.Command) {
 	}
 }
 
-// argumentWords are the words of a Use line that stand for arguments: those
-// before the first flag.
-func argumentWords(use string) []string {
-	var words []string
-	for _, word := range strings.Fields(use)[1:] {
-		if word = strings.Trim(word, "[]"); strings.HasPrefix(word, "-") {
-			break
-		}
-		words = append(words, word)
-	}
-	return words
-}
-
 // complete is what begins as typed: names of a kind, or else the choices, and
 // nothing that was given before.
 func (c completion) complete(cmd *cobra.Command, kind, choices string, given []string, typed string) ([]string, cobra.ShellCompDirective) {

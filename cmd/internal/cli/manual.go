@@ -22,7 +22,6 @@ func sampleConfigCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "sample-config",
 		Short: "Print a sample config file that explains every key",
-		Args:  cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.WriteText(cmd.OutOrStdout(), config.Sample)
 		},

@@ -78,6 +78,7 @@ Get started:
 	root.SetHelpCommandGroupID(helpSection)
 	root.SetCompletionCommandGroupID(helpSection)
 	addExamples(root)
+	addArgumentChecks(root)
 	return root
 }
 

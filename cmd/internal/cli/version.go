@@ -12,7 +12,6 @@ func versionCommand(d cmdutil.Deps) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the release number and the commit",
-		Args:  cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			build := buildinfo.Current()
 			if d.Settings.JSON() {

@@ -47,7 +47,6 @@ host. Changes are recorded under your user name. Other people on this machine ca
 To share a console with a team, turn on host.api in the config file of parley serve instead.`,
 		Example: `  parley console
   parley console --read-only --trace-url 'http://localhost:16686/trace/{trace_id}'`,
-		Args:    cmdutil.Exactly(),
 		PreRunE: func(*cobra.Command, []string) error { return console.CheckTraceURL(l.traceURL) },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			serve, link, err := l.listen(cmd, c.Admin)

@@ -54,7 +54,6 @@ then read every row. The choice stays until you change it.
 
 --print writes the SQL to stdout instead, for your own migration tool. If the database cannot be reached, it prints the
 whole schema.`,
-		Args: cmdutil.Between(0, "NAME"),
 		RunE: m.run,
 	}
 	cmd.Flags().StringVarP(&m.file, "file", "f", "", "config file that defines the databases")
@@ -191,7 +190,6 @@ func (g commands) list() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "Show pending receipts and the outbox of each database, as hosts last reported them",
-		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			databases, err := c.Admin.Databases(cmd.Context())
 			if err != nil {
@@ -226,7 +224,6 @@ func (g commands) stuck() *cobra.Command {
 		Short: "List outbox rows that the broker rejected, up to 20 per database",
 		Long: `List outbox rows that the broker rejected, up to 20 per database. Such a row stays in parley.outbox with its error, is tried
 again every 5 s, and holds up only the later rows of its session. Remove the cause, or update or delete the row by its id.`,
-		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			databases, err := c.Admin.Databases(cmd.Context())
 			if err != nil {
@@ -255,7 +252,6 @@ This command ends the wait. Use it for a database that you have removed from the
 
 If Redis has lost writes, a job that the database had cancelled can then run, and a signal can go to a job that had ended. SQL still
 commits once. A running host of the database registers it again for the next failover.`,
-		Args: cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			lifted, err := c.Admin.LiftFence(cmd.Context(), args[0])
 			if err != nil {

@@ -66,7 +66,7 @@ from anywhere. Messages that fail after it has started are left alone.`,
 
 func (g commands) resumeBulk() *cobra.Command {
 	return &cobra.Command{
-		Use: "resume ID", Short: "Continue a cancelled or interrupted bulk action", Args: cmdutil.Exactly("ID"),
+		Use: "resume ID", Short: "Continue a cancelled or interrupted bulk action",
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return cmdutil.RunBulk(g.Out, cmd, c.Admin.ResumeBulkAction, args[0])
 		}),
@@ -75,7 +75,7 @@ func (g commands) resumeBulk() *cobra.Command {
 
 func (g commands) oneBulk(verb, short string, cancels bool) *cobra.Command {
 	return &cobra.Command{
-		Use: verb + " ID", Short: short, Args: cmdutil.Exactly("ID"),
+		Use: verb + " ID", Short: short,
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			do := c.Admin.BulkAction
 			if cancels {
@@ -92,7 +92,7 @@ func (g commands) oneBulk(verb, short string, cancels bool) *cobra.Command {
 
 func (g commands) listBulk() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List recent bulk actions, newest first", Args: cmdutil.Exactly(),
+		Use: "list", Short: "List recent bulk actions, newest first",
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			actions, err := c.Admin.BulkActions(cmd.Context())
 			if err != nil {

@@ -27,7 +27,6 @@ func (g commands) list() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list PATH [--from SEQ] [--max N] [--since T] [--until T] [--where CONDITION] [--group G]",
 		Short: "List dead letters",
-		Args:  cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error {
 			return cmp.Or(cmdutil.Positive("--max", most), s.Read())
 		},
@@ -58,7 +57,6 @@ func (g commands) show() *cobra.Command {
 		Short: "Show a dead letter in full",
 		Long: `Show a dead letter in full. With --as-case, print a test case that reproduces its last attempt and the outcome. The case
 uses the current state of the session or conversation.`,
-		Args:    cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			m, err := c.Admin.DeadLetter(cmd.Context(), args[0], seq)

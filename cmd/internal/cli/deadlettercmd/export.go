@@ -18,7 +18,6 @@ func (g commands) export() *cobra.Command {
 
 The format is that of deadletter list -o json. To send the lines as new messages, run parley send QUEUE --from-ndjson
 FILE.`,
-		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return s.Read() },
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			far := g.Out.Progress("writing the dead letters of "+args[0], 0)

@@ -18,7 +18,6 @@ func (g commands) groups() *cobra.Command {
 
 Dead letters in a group have the same reason, plugin, message type and error text, ignoring numbers and ids (shown as
 #). A group's id is the same on every queue; pass it to list, export or resubmit with --group.`,
-		Args:    cmdutil.Exactly("PATH"),
 		PreRunE: func(*cobra.Command, []string) error { return s.Read() },
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			progress := g.Out.Progress("reading the dead letters of "+args[0], 0)

@@ -27,7 +27,6 @@ func (s *searchFlags) add(cmd *cobra.Command) {
 	f.StringVar(&s.Filter.Text, "text", "", "only those with this text in an id, the type, the reason, an error or a property, ignoring case")
 	f.BoolVar(&s.Filter.InBodies, "bodies", false, "search for --text in bodies too")
 	cmdutil.Selects(cmd, "reason", "type", "text")
-	cmd.Args = cmdutil.Between(0, "PATH")
 }
 
 func (s *searchFlags) read(args []string) error {

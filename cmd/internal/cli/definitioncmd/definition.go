@@ -15,29 +15,26 @@ import (
 type kindCommand struct {
 	Use, Short string
 	kind       broker.EntityKind
-	args       []string // what names one
+	args       string   // what names one, in the Use line
 	heads      []string // columns, each a word of the file
 	removes    string   // what else a removal does, for its question; "": it needs none
 }
 
 var (
-	typeKind     = kindCommand{"type", "Inspect message types, or remove them", broker.KindMessageType, []string{"NAME"}, []string{"validation"}, ""}
-	contractKind = kindCommand{"contract", "Inspect contracts, or remove them", broker.KindContract, []string{"NAME"}, []string{"messages"}, ""}
+	typeKind     = kindCommand{"type", "Inspect message types, or remove them", broker.KindMessageType, "NAME", []string{"validation"}, ""}
+	contractKind = kindCommand{"contract", "Inspect contracts, or remove them", broker.KindContract, "NAME", []string{"messages"}, ""}
 	serviceKind  = kindCommand{
-		"service", "Inspect services, or remove them", broker.KindService,
-		[]string{"NAME"},
+		"service", "Inspect services, or remove them", broker.KindService, "NAME",
 		[]string{"queue", "contracts"},
 		"ends its conversations: their messages are deleted, and the far sides receive an Error",
 	}
 	priorityKind = kindCommand{
-		"priority", "Inspect priority rules, or remove them", broker.KindPriority,
-		[]string{"NAME"},
+		"priority", "Inspect priority rules, or remove them", broker.KindPriority, "NAME",
 		[]string{"contract", "local_service", "remote_service", "level"},
 		"",
 	}
 	notificationKind = kindCommand{
-		"notification", "Inspect event notifications, or remove them", broker.KindNotification,
-		[]string{"EVENT", "QUEUE", "SERVICE"},
+		"notification", "Inspect event notifications, or remove them", broker.KindNotification, "EVENT QUEUE SERVICE",
 		[]string{"event", "queue", "to"},
 		"",
 	}
@@ -82,7 +79,6 @@ func (k kindCommand) list(d cmdutil.Deps) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List all " + k.plural() + " with their settings",
-		Args:  cmdutil.Exactly(),
 		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			defined, err := c.Admin.AllDefinitions(cmd.Context())
 			if err != nil {
@@ -109,9 +105,8 @@ func (k kindCommand) list(d cmdutil.Deps) *cobra.Command {
 // show makes the command that prints one definition and what refers to it.
 func (k kindCommand) show(d cmdutil.Deps) *cobra.Command {
 	return &cobra.Command{
-		Use:   "show " + strings.Join(k.args, " "),
+		Use:   "show " + k.args,
 		Short: "Show one of the " + k.plural() + " and the entities that refer to it",
-		Args:  cmdutil.Exactly(k.args...),
 		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			found, users, err := c.Admin.Definition(cmd.Context(), k.ref(args))
 			if err != nil {
@@ -133,11 +128,9 @@ func (k kindCommand) show(d cmdutil.Deps) *cobra.Command {
 // goes than the definition.
 func (k kindCommand) remove(d cmdutil.Deps) *cobra.Command {
 	sure := cmdutil.Confirmation{Out: d.Out}
-	names := strings.Join(k.args, " ")
 	cmd := &cobra.Command{
-		Use:   "delete " + names,
+		Use:   "delete " + k.args,
 		Short: "Remove one of the " + k.plural() + "; rejected while other entities refer to it",
-		Args:  cmdutil.Exactly(k.args...),
 		RunE: d.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			r := k.ref(args)
 			if k.removes != "" {

@@ -26,7 +26,6 @@ func (g commands) archive() *cobra.Command {
 --conversation shows all messages of one, oldest first: received (status 0) and sent (3).
 
 A queue with archive_database needs -f or --remote. See parley docs dialogs.`,
-		Args: cmdutil.Exactly("QUEUE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			isGiven := cmd.Flags().Changed
 			if isGiven("conversation") && slices.ContainsFunc([]string{"service", "since", "until", "max"}, isGiven) {

@@ -33,7 +33,6 @@ func (g commands) begin() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "begin --from SERVICE --to SERVICE",
 		Short: "Begin a conversation and print this side's handle",
-		Args:  cmdutil.Exactly(),
 		PreRunE: func(*cobra.Command, []string) (err error) {
 			if d.From == "" || d.To == "" {
 				return cmdutil.Usagef("--from and --to are both required: pass two service names")
@@ -171,7 +170,6 @@ func (g commands) end() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "end HANDLE... [--error CODE --description TEXT] [--cleanup --force]",
 		Short: "End this side of a conversation, normally or with an error",
-		Args:  cmdutil.AtLeastOne("HANDLE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			withError := cmd.Flags().Changed("error")
 			switch {

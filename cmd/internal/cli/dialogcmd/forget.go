@@ -19,7 +19,6 @@ func (g commands) forget() *cobra.Command {
 conversation id. A queue with archive_database needs -f or --remote. If one side remains, the command says why and exits with 1.
 
 Its dead letters and unread messages, a workflow's journal, plugin logs and backups are not erased.`,
-		Args:    cmdutil.Exactly("HANDLE"),
 		PreRunE: func(*cobra.Command, []string) error { return sure.Require("erases a conversation for good") },
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if err := sure.Ask("will erase conversation %s for good", args[0]); err != nil {

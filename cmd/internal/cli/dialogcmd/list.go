@@ -19,7 +19,6 @@ func (g commands) list() *cobra.Command {
 
 State DI means that the far side has ended the conversation and this side has not. Many DI endpoints usually indicate a
 handler that never ends its conversations.`,
-		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			p := g.Out.Rows(cmd, "HANDLE", "STATE", "QUEUE", "SERVICE", "FAR SERVICE", "WAITING", "IN TRANSMISSION", "EXPIRES", "SENT", "RECEIVED", "SKIPPED", "UNANSWERED SINCE", "GROUP")
 			n := 0

@@ -26,7 +26,6 @@ func (g commands) show() *cobra.Command {
 		Long: `Show both sides of a conversation, the state of their groups, its pending messages, and why they are waiting.
 
 HANDLE is the handle of either side, or the conversation id that both sides share. All other commands require a handle.`,
-		Args: cmdutil.Exactly("HANDLE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			j, isScoped, err := c.Admin.Dialog(cmd.Context(), args[0], shownMessages)
 			if err != nil {
@@ -142,7 +141,6 @@ func (g commands) retained() *cobra.Command {
 		Short: "Show the retained messages of a conversation, oldest first",
 		Long: `Show the retained messages of this side of a conversation, oldest first: received (status 0), waiting (1) and sent (3).
 When this side ends the conversation they are deleted, or with archive: on, kept for parley dialog archive.`,
-		Args: cmdutil.Exactly("HANDLE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			rows, err := c.Admin.RetainedMessages(cmd.Context(), args[0])
 			if err != nil {

@@ -30,7 +30,6 @@ func (g commands) timer() *cobra.Command {
 
 When it fires, this side receives a DialogTimer message; the far side is not notified. With --cron it fires repeatedly.
 A timer that came due while no host was running fires once when a host starts.`,
-		Args:    cmdutil.Exactly("HANDLE"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error { return t.check(cmd) },
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			set, err := c.Admin.SetTimer(cmd.Context(), api.TimerRequest{Handle: args[0], After: t.due, Cron: t.cron, TimeZone: t.zone, Wait: t.wait})
@@ -84,7 +83,6 @@ func (g commands) move() *cobra.Command {
 		Short: "Move a conversation to another conversation group of the same service",
 		Long: `Move a conversation to another conversation group of the same service, so that it shares that group's lock. The group is
 created if it does not exist. State stays with the old group.`,
-		Args: cmdutil.Exactly("HANDLE"),
 		PreRunE: func(*cobra.Command, []string) error {
 			if group == "" {
 				return cmdutil.Usagef("--to-group is missing: name the group")

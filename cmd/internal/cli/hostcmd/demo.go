@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/client"
-	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/consolecmd"
 	"parley/cmd/internal/demo"
 	"parley/internal/plugin/deploy"
@@ -23,7 +22,6 @@ func demoCommand() *cobra.Command {
 It builds its plugins, so it needs the Go toolchain, but no Redis. Exits with 0 only if all of the demo's checks pass.
 
 With --console, the shop then goes on with live traffic and failures until interrupted, and prints a link to its web console.`,
-		Args: cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := client.OpenEmbedded(cmd.Context(), client.Options{Namespace: "demo"})
 			if err != nil {

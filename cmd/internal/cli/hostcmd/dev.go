@@ -58,7 +58,6 @@ unless the queue sets a retention.
 the clock, and optionally a JSON array of the queues that have workers. A JSON line with the API's URL and token answers it
 once everything that became due has happened. Logs and failed attempts go to stderr. The end of stdin, or
 a failed build, ends the command. A fixture keeps Parley's PostgreSQL tables in a temporary schema.`,
-		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := d.checkClockFlags(); err != nil {
 				return err

@@ -29,7 +29,6 @@ of a pipeline, and a .env that git ignores, with its .env.example. No file is ov
 
 With typescript or go, the code is a WebAssembly plugin. With node or python it is an ordinary program, and the project
 gets this version's client. Only node downloads something: npm fetches the compiler that builds the client.`,
-		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, lang := append(args, ".")[0], cmdutil.Language(lang)
 			project := plugintemplate.Project{Language: lang, Name: plugintemplate.ProjectName(dir), Example: example}
@@ -94,7 +93,6 @@ func (g commands) sdk() *cobra.Command {
 		Long: `Update the clients and SDKs of the project in DIR (default: the current directory) to this version of parley, or add one
 with --lang. Packages for npm and pip go into the folder parley-sdk; commit it. Their file names in package.json,
 requirements.txt and pyproject.toml are updated too, as is package-lock.json, and the command that installs them is printed.`,
-		Args: cmdutil.Between(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, lang := append(args, ".")[0], cmdutil.Language(lang)
 			langs, changed, err := plugintemplate.UpdateProject(cmd.Context(), dir, lang)

@@ -18,7 +18,6 @@ func (g commands) forget() *cobra.Command {
 		Short: "Erase a finished job from Redis and from the history",
 		Long: `Erase the finished jobs that had an id, with their inputs, results, output and timelines, from Redis and from the history.
 A workflow's dialogs are erased from the archive. It names their parents and children, which are jobs of their own and stay.`,
-		Args: cmdutil.Exactly("QUEUE", "ID"),
 		PreRunE: func(*cobra.Command, []string) error {
 			return sure.Require("erases jobs for good")
 		},

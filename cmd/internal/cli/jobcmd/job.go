@@ -41,7 +41,6 @@ func (g commands) onJob(verb, short, more string, do func(*remote.UseCases, cont
 		Use:   verb + " QUEUE ID",
 		Short: short,
 		Long:  short + "." + more,
-		Args:  cmdutil.Exactly("QUEUE", "ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			job, err := do(c.Admin, cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
 			if err != nil {

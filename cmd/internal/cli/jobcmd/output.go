@@ -26,7 +26,6 @@ func (g commands) output() *cobra.Command {
 
 With --follow it exits with 6 if the job fails, and with 7 if it is cancelled. It warns when an attempt fails whose text it has printed.
 If that text went to a file or pipe, it exits with 1 once the job has completed.`,
-		Args: cmdutil.Exactly("QUEUE", "ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			req.Queue, req.ID = args[0], args[1]
 			var stored []api.JobOutput

@@ -31,7 +31,6 @@ The new job has the same id, type, properties and priority, and runs the current
 results of its earlier steps, and the others get new idempotency keys.
 
 It prints its plan and any risks to standard error. If there is a risk, it asks first on a terminal, and otherwise goes on.`,
-		Args: cmdutil.Exactly("QUEUE", "ID"),
 		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			switch {
 			case file != "" && body != "":

@@ -74,7 +74,6 @@ func (g commands) list() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list [QUEUE]",
 		Short: "List or search the jobs of one queue or all, newest first",
-		Args:  cmdutil.Between(0, "QUEUE"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return cmp.Or(cmdutil.Positive("max", limit), s.read(args))
 		},

@@ -89,7 +89,6 @@ func (g commands) wait() *cobra.Command {
 		Use:   "wait QUEUE ID",
 		Short: "Wait for a job to end, and show its result",
 		Long:  "Wait for a job to end, and show its result.\n\nIt " + waitExitCodes,
-		Args:  cmdutil.Exactly("QUEUE", "ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			job, err := c.Admin.Job(cmd.Context(), api.JobRef{Queue: args[0], ID: args[1], UID: uid})
 			job.Input, job.InputBase64, job.InputKept = nil, nil, nil // as when it had to wait

@@ -74,7 +74,6 @@ func (g commands) signal() *cobra.Command {
 		Use:   "signal QUEUE ID NAME [--body JSON | --body-file F]",
 		Short: "Send a signal to a workflow",
 		Long:  "Send a signal to a workflow, which keeps it until it awaits that name. A job that has ended exits 3.",
-		Args:  cmdutil.Exactly("QUEUE", "ID", "NAME"),
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			switch signal.Name, signal.Body = args[2], []byte(body); {
 			case file != "" && body != "":
@@ -115,7 +114,6 @@ It exits 3 if a job stays on its version.
 --recover brings back the workflows that a rollback or an aborted canary has left. It drops their last calls if those never
 completed and the deployed version does not make them, and retries the jobs that are parked or in backoff. It never drops
 or repeats a completed step. It shows its plan and asks for confirmation, or takes --yes.`,
-		Args: cmdutil.Between(1, "QUEUE", "ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			if req.Queue = args[0]; len(args) > 1 {
 				req.ID = args[1]

@@ -27,7 +27,6 @@ func EditCommand(d cmdutil.Deps, short string, pathOf func(string) string) *cobr
 Fields that you do not specify are unchanged. The edited message gets a new id and sequence number. The original is kept
 as a dead letter that refers to the new message and cannot be resubmitted. The message type and an existing session id
 cannot be changed, and dialog messages cannot be edited. An event records who ran the command.`,
-		Args: cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			if err := cmdutil.ParseSequenceArg(&seq)(cmd, args); err != nil {
 				return err

@@ -22,7 +22,6 @@ func (g commands) show() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show PATH SEQ",
 		Short:   "Show a message in full, without locking it or counting a delivery",
-		Args:    cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			m, err := c.Admin.Message(cmd.Context(), args[0], seq)
@@ -47,7 +46,6 @@ func (g commands) deadLetter() *cobra.Command {
 Other messages keep their positions and delivery counts. The command fails if the message is still locked after 3 s, or
 is not the first in its conversation. The queue's on_dead_letter setting decides what happens to the session or
 conversation. An event records who ran the command.`,
-		Args:    cmdutil.Exactly("QUEUE", "SEQ"),
 		PreRunE: cmdutil.ParseSequenceArg(&seq),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			var changed api.Outgoing
@@ -83,7 +81,6 @@ func (g commands) remove() *cobra.Command {
 Asks for confirmation, unless --yes is given. Other messages keep their positions and delivery counts. The command fails
 if the message is still locked after 3 s, or if deleting it would leave a gap in its conversation; dead-letter such a
 message instead. An event records who ran the command.`,
-		Args: cmdutil.Exactly("PATH", "SEQ"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := cmdutil.ParseSequenceArg(&seq)(cmd, args); err != nil {
 				return err

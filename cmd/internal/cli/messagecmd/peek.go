@@ -26,7 +26,6 @@ The list is not a snapshot: on a busy queue, a message that is settled meanwhile
 prefetched are locked, also before their handler starts.
 
 --retained shows what retention keeps instead, conversation by conversation: received (status 0), waiting (1) and sent (3).`,
-		Args: cmdutil.Exactly("PATH"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if retained && (cmd.Flags().Changed("from") || cmd.Flags().Changed("where")) {
 				return cmdutil.Usagef("--retained takes neither --from nor --where: select a conversation with --handle")

@@ -27,7 +27,6 @@ With --settle none, messages stay locked: pass each lock token to parley settle 
 With --settle defer, messages can afterwards be received only by sequence number, with --seq (all or none). Abandoning
 such a message defers it again. parley peek shows deferred messages. A dialog message cannot be deferred and returns to
 the queue.`,
-		Args: cmdutil.Exactly("PATH"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			r.path = args[0]
 			for _, flag := range []string{"max", "wait"} {

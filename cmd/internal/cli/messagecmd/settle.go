@@ -22,7 +22,6 @@ func (g commands) settle() *cobra.Command {
 
 On a job queue, complete takes a result and renew takes progress. Both exit 3 with JobCancelled once the job is
 cancelled. After such a renew, stop working on the job and abandon its message.`,
-		Args: cmdutil.Exactly("PATH", "TOKEN", "complete|abandon|postpone|defer|dead-letter|renew"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := job.read(cmd, args[2]); err != nil {
 				return err

@@ -39,7 +39,6 @@ max_connections. So are its templates' keys: they must open every stored secret.
 permissions for the namespace. Without a user in the URL, it is for a new one named parley. Add on >PASSWORD yourself.
 
 Exits with 0 if there are no errors (warnings are allowed), and with 2 if a setting must be changed.`,
-		Args: cmdutil.Exactly(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			g.Settings.AllowEarlierFormat()
 			f, opt, err := g.doctorTarget(file)

@@ -32,7 +32,6 @@ comma-separated.`,
 		Example: `  parley events --since 1h --type queue_disabled,host_lost
   parley events --queue shop --last 10 --follow
   parley events --since 02:30 -o json`,
-		Args: cmdutil.Exactly(),
 		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if cmd.Flags().Changed("last") {
 				if err := cmdutil.Positive("--last", q.Last); err != nil {

@@ -30,7 +30,6 @@ Below the table are the incidents, as in the console's overview: each with its c
 of parley docs runbook.
 
 --hosts prints one line per host and queue, with counters since the host started.`,
-		Args: cmdutil.Exactly(),
 		PreRunE: func(*cobra.Command, []string) error {
 			if interval < 100*time.Millisecond {
 				return cmdutil.Usagef("--interval must be at least 100ms, got %v", interval)

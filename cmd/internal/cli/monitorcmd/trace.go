@@ -29,7 +29,6 @@ commits and sends are kept only if their trace is sampled, which requires a coll
 on hosts and senders. Slow attempts are kept too, and under dev all are. A plugin's attempt shows its HTTP calls, SQL
 and own spans. A waiting or dead-lettered message is found, with its last ten failures, if it is among the oldest or
 newest 2,000 of its queue. --queue searches one queue in full.`,
-		Args: cmdutil.Exactly("MESSAGE_ID|TRACE_ID"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			steps, err := c.Admin.Trace(cmd.Context(), api.TraceRequest{ID: args[0], Queue: queue})
 			if err != nil {

@@ -14,7 +14,6 @@ func (g commands) workers() *cobra.Command {
 	return &cobra.Command{
 		Use:   "workers",
 		Short: "List the Node and Python workers that poll for messages",
-		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			workers, err := c.Admin.Workers(cmd.Context())
 			if err != nil {

@@ -33,7 +33,6 @@ succeeds; - means stdout.
 
 Stop all hosts and clients first, or export from a restored snapshot. The export fails if anything changes meanwhile,
 or if Redis has lost a plugin's module.`,
-		Args:   cmdutil.Exactly("FILE"),
 		PreRun: func(*cobra.Command, []string) { g.Settings.AllowEarlierFormat() },
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			var summary admin.ExportSummary
@@ -60,7 +59,6 @@ func (g commands) importFile(audit *cobra.Command) *cobra.Command {
 
 An export of an earlier release is migrated. No client can open the namespace until the import is complete.
 If it fails or is killed, run it again.`,
-		Args: cmdutil.Exactly("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			target, err := g.Settings.ConnectOptions(nil)
 			if err != nil {

@@ -28,7 +28,6 @@ plugins use, stay. Asks for confirmation, unless --yes is given.
 
 A template's plugin is deleted while hosts run, with its queue, messages, jobs, state, config values, secrets and logs.
 The command lists what it destroys and what remains. If it is interrupted, the plugin stays stopped until you repeat it.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return sure.Require("permanently deletes all stored versions of plugin " + args[0] + ", and if it is a template's, its queue, secrets and logs too")
 		},

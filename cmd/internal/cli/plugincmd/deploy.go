@@ -78,7 +78,6 @@ func (g commands) deploy() *cobra.Command {
 		Use:   "deploy PLUGIN --file FILE.wasm | --dir DIR | --from oci://HOST/REPOSITORY:TAG [--allow] [--canary 10% [--promote] | --shadow] [--note TEXT]",
 		Short: "Deploy a new version of a plugin to all hosts",
 		Long:  deployHelp,
-		Args:  cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			return cmp.Or(f.trial.check(), f.promotion.check(cmd.Flags(), g.Settings, f.trial.isCanary || f.trial.shadow, f.trial.share), f.from.check(g.Settings))
 		},

@@ -18,7 +18,6 @@ func (g commands) list() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list [--search TEXT] [--max N] [--after PLUGIN]",
 		Short: "List all plugins with their deployed and running versions",
-		Args:  cmdutil.Exactly(),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("max") {
 				return nil

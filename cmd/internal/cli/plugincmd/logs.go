@@ -18,7 +18,6 @@ host keeps up to 100 errors, 100 warnings and 100 other lines a second, and the 
 host.log_storage caps what Redis keeps.`,
 		Example: `  parley plugin logs shop --follow --level warn
   parley plugin logs shop --id order-7`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(cmd *cobra.Command, _ []string) error {
 			if req.After != "" && !cmd.Flags().Changed("last") {
 				req.Last = 0

@@ -20,7 +20,6 @@ func (g commands) create() *cobra.Command {
 		Short: "Create a plugin folder that is ready to build, test and run",
 		Long: `Create a plugin folder that is ready to build, test and run: a handler, tests, a copy of the SDK, and a README.md with
 next steps. Nothing is downloaded, and an existing folder is never overwritten.`,
-		Args: cmdutil.Exactly("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			lang = cmdutil.Language(lang)
 			folder := cmp.Or(dir, args[0])
@@ -48,7 +47,6 @@ func (g commands) sdk() *cobra.Command {
 		Short: "Update the SDK in a plugin folder to this version of parley",
 		Long: `Update the SDK in a plugin folder to this version of parley. A Go plugin without a go.mod gets one, so that go build, go
 vet, go test and editors find the package parley/sdk. Nothing else in the folder is changed.`,
-		Args: cmdutil.Exactly("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			lang, changed, err := plugintemplate.UpdateSDK(args[0])
 			if err != nil {

@@ -65,7 +65,6 @@ A build trusts its folder: it can run the folder's programs, and put any file or
 module. It runs no program of the folder, downloads none of its packages, and sees no file outside it and none of your
 variables, so the folder needs its own node_modules or vendor. The limits are 100,000 files, 512 MiB of input, 5 minutes,
 and 1 GiB for each of Node's heaps or 4 GiB for each of Go's processes.`,
-		Args: cmdutil.Exactly("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return cmdutil.Usagef("--out FILE.wasm is missing")
@@ -116,7 +115,6 @@ func (g commands) inspect() *cobra.Command {
 		Short: "Show what a module imports and exports, and whether it can run",
 		Long: `Show a module's imports and exports, the limits that would apply, and whether it can run under them. If it cannot,
 prints the reason and exits with 2. With -f, also checks the module against the grants in that config file.`,
-		Args: cmdutil.Exactly("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			flagged, err := inspectLimits(memory, limit)
 			if err != nil {

@@ -63,7 +63,6 @@ With its id, a repeat changes nothing; without it, a repeat goes back one releas
 
 A deploy that fails cleans up after itself, so do not follow it with a rollback. If a later deploy has staged a version,
 only its trials end, unless you name the release.`,
-		Args: cmdutil.Between(0, "RELEASE"),
 		RunE: g.withProject(&path, func(cmd *cobra.Command, c *cmdutil.Link, f *config.File, args []string) error {
 			for _, p := range f.Plugins {
 				if p.Source != "" {

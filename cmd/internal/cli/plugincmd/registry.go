@@ -25,7 +25,6 @@ Prints the reference with its digest. Use that in source: or with plugin deploy 
 
 Credentials come from docker login. A signature file next to FILE.wasm is not pushed: sign the artifact with plugin
 sign.`,
-		Args: cmdutil.Exactly("FILE.wasm|DIR", "oci://HOST/REPOSITORY:TAG"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ref, err := registry.Parse(args[1])
 			if err != nil {
@@ -77,7 +76,6 @@ func (g commands) pull() *cobra.Command {
 		Short: "Download a plugin from an OCI registry",
 		Long: `Download a plugin from an OCI registry, and save its signatures in FILE.wasm.sig. An artifact that is not a module, is
 too large or does not match its digest is rejected, and nothing is written.`,
-		Args: cmdutil.Exactly("oci://HOST/REPOSITORY:TAG"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return cmdutil.Usagef("--out FILE.wasm is missing")

@@ -24,7 +24,6 @@ func (g commands) show() *cobra.Command {
 near attempts came to each limit, its grants, its HTTP destinations with their circuit breakers, and its recent
 failures. -o json adds every point of the history, and the output of each failure. Of a template's plugin it also shows
 the config values and the names of the secrets.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			d, err := c.Admin.Plugin(cmd.Context(), api.PluginRequest{Plugin: args[0], Span: span})
 			if err != nil {

@@ -24,7 +24,6 @@ tag points to now.
 
 KEY is a PEM private key, Ed25519 or ECDSA P-256. For an encrypted cosign key, set PARLEY_KEY_PASSWORD or
 PARLEY_KEY_PASSWORD_FILE.`,
-		Args: cmdutil.Exactly("FILE.wasm|oci://HOST/REPOSITORY:TAG"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := readKey(key)
 			if err != nil {
@@ -94,7 +93,6 @@ func (g commands) verify() *cobra.Command {
 		Short: "Check that a plugin was signed by a key",
 		Long: `Verify a plugin's signature as hosts do. KEY is a file of PEM public keys, one of which must have signed the plugin.
 Otherwise the command prints the reason and exits with 2.`,
-		Args: cmdutil.Exactly("FILE.wasm|oci://HOST/REPOSITORY:TAG"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := readKey(key)
 			if err != nil {

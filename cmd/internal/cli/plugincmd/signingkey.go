@@ -26,7 +26,6 @@ func (g commands) signingKey() *cobra.Command {
 		Long: `Print the key with which the receiver at URL verifies the webhooks of a push plugin that has url_property. There is
 one line for each of its signing_secrets, which must be readable here. Write URL exactly as the messages have it: any
 other spelling has another key. A URL that is malformed or has no grant is rejected. Needs no Redis.`,
-		Args: cmdutil.Exactly("PLUGIN", "URL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			keys, err := g.signingKeys(file, args[0], args[1])
 			if err != nil {

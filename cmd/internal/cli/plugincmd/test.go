@@ -48,7 +48,6 @@ instead, each case in a transaction that is rolled back.
 
 Cases are read from DIR/cases/*.yaml, or from the cases folder next to FILE.wasm. For their format, see parley docs
 plugin-tests. They start with the config that the nearest parley.yaml gives this plugin.`,
-		Args: cmdutil.Exactly("DIR|FILE.wasm"),
 		RunE: func(cmd *cobra.Command, args []string) error { return t.run(cmd, args[0]) },
 	}
 	cmd.Flags().StringVar(&t.where, "cases", "", "case file or folder (default: the plugin's cases folder)")

@@ -34,7 +34,6 @@ func (g commands) promote() *cobra.Command {
 		Long: `Promote a plugin's canary or shadow to handle all work on all hosts, as plugin deploy does. Use plugin rollback to end a
 trial without promoting, or to undo a promotion. A version that every host rejects is not promoted, nor is a canary
 that clearly fails more than the stable version.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return runRollout(g, cmd, args[0], rolloutsOf(c).promote, api.PromoteRequest{Plugin: args[0], Wait: wait})
 		}),
@@ -50,7 +49,6 @@ func (g commands) trial() *cobra.Command {
 		Short: "Show the results of a plugin's canary or shadow",
 		Long: `Show a canary's failure rate next to the running version's, or the fields in which a shadow's results differ, with an
 example message. For an aborted canary, shows the reason and the jobs that it leaves.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			trial, err := c.Admin.PluginTrial(cmd.Context(), args[0])
 			if err != nil {

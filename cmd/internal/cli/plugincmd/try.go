@@ -28,7 +28,6 @@ try it, and promote it.
 
 The run stops at the first HTTP call unless --live-http is given, and always at the first SQL statement. A workflow runs
 until it ends, waits or fails. See parley docs billing.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		PreRunE: func(cmd *cobra.Command, args []string) (err error) {
 			for _, pair := range state {
 				key, value, ok := strings.Cut(pair, "=")

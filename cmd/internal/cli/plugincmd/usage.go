@@ -14,7 +14,6 @@ func (g commands) usage() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "usage [PLUGIN] [--from DAY] [--to DAY]",
 		Short: "List the attempts, messages, time, fuel and calls of each plugin and UTC day",
-		Args:  cmdutil.Between(0, "PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			req.Plugin = strings.Join(args, "")
 			if len(args) > 0 && req.Plugin == "" {

@@ -13,7 +13,6 @@ func (g commands) history() *cobra.Command {
 	return &cobra.Command{
 		Use:   "history PLUGIN",
 		Short: "Show the stored versions of a plugin, most recently deployed first",
-		Args:  cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			versions, err := c.Admin.PluginVersions(cmd.Context(), args[0])
 			if err != nil {
@@ -45,7 +44,6 @@ func (g commands) rollback() *cobra.Command {
 		Long: `Roll all hosts back to the previous version of a plugin, or with --to to any version in plugin history. Hosts switch as
 they do for plugin deploy. During a canary or shadow trial, rollback without --to only ends the trial. After a canary
 was aborted automatically, it reports that and keeps the running version; use --to to go further back.`,
-		Args: cmdutil.Exactly("PLUGIN"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return runRollout(g, cmd, args[0], rolloutsOf(c).rollBack, api.RollbackRequest{Plugin: args[0], To: to, Wait: wait})
 		}),

@@ -35,7 +35,6 @@ the count, are kept. So are deferred messages and the state of sessions. An even
 
 Readers go on receiving meanwhile, so a handler may get a session's later messages after earlier ones were purged.
 To prevent that, first run parley queue disable QUEUE --what receive.`,
-		Args: cmdutil.AtLeastOne("PATH"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			what := "all messages"
 			if deadLetters != nil && deadLetters.Given() {
@@ -140,7 +139,6 @@ deleted. Deleting a queue that has readers requires --force. A running host does
 that defines it does. An event records who ran the command.
 
 Tokens lose its exact name, and one that names nothing else is revoked.`,
-		Args: cmdutil.AtLeastOne("QUEUE"),
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			return sure.Require("permanently deletes queue " + strings.Join(args, ", ") + " with all its messages")
 		},

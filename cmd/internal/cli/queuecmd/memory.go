@@ -30,7 +30,6 @@ conversations, deduplication, schedules and settings.
 LOGS and MODULES include those of the queue's plugins; plugins that no live
 host runs are in the row "(no host)", and parley plugin delete frees their modules. That row also has unfinished
 uploads, which the first upload after an hour removes. Finished jobs are evicted when Redis needs the room; nothing else is.`,
-		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			usage, failed := c.Admin.MemoryUsage(cmd.Context())
 			if failed != nil && len(usage.Queues) == 0 {

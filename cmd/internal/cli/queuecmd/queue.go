@@ -22,7 +22,6 @@ func (g commands) enable() *cobra.Command {
 	return &cobra.Command{
 		Use:   "enable QUEUE...",
 		Short: "Enable a queue and reset its poison counters",
-		Args:  cmdutil.AtLeastOne("QUEUE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			return g.switchAll(cmd, c, args, broker.QueueActive)
 		}),
@@ -40,7 +39,6 @@ func (g commands) disable() *cobra.Command {
 
 While sending is disabled, what handlers send to the queue goes to their own queue's transfer dead-letter queue, and stays
 there until it is resubmitted. To pause processing only, use --what receive.`,
-		Args: cmdutil.AtLeastOne("QUEUE"),
 		PreRunE: func(*cobra.Command, []string) error {
 			var ok bool
 			status, ok = map[string]broker.QueueStatus{

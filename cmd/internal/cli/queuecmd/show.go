@@ -35,7 +35,6 @@ below the table say since when and why a queue is not active, and which queues h
 
 The JSON field health has the worst state of each, as the console shows it: off, blocked, disabled, no_host, lagging,
 failing, low_memory, unknown or healthy.`,
-		Args: cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			queues, failed := c.Admin.Queues(cmd.Context())
 			if failed != nil && len(queues) == 0 {
@@ -101,7 +100,6 @@ func (g commands) show() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show QUEUE",
 		Short: "Show a queue's status, counts, readers, locks, settings and transmission queue",
-		Args:  cmdutil.Exactly("QUEUE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			q, err := c.Admin.Queue(cmd.Context(), args[0])
 			if err != nil {

@@ -27,7 +27,6 @@ func (g commands) list() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list [--queue QUEUE]",
 		Short: "List all schedules with their last and next runs",
-		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			if cmd.Flags().Changed("queue") && req.Queue == "" {
 				return cmdutil.Usagef("--queue is empty: name a queue or topic, or leave the flag out")
@@ -59,7 +58,6 @@ func (g commands) show() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show one schedule with its last and next runs",
-		Args:  cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			schedule, err := c.Admin.Schedule(cmd.Context(), args[0])
 			if err != nil {
@@ -99,7 +97,6 @@ func (g commands) run() *cobra.Command {
 	return &cobra.Command{
 		Use:   "run NAME",
 		Short: "Run a schedule now, even if it is paused; its next run stays",
-		Args:  cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			run, err := c.Admin.RunSchedule(cmd.Context(), args[0])
 			if err != nil {
@@ -119,7 +116,6 @@ func (g commands) pause(use string, paused bool) *cobra.Command {
 	return &cobra.Command{
 		Use:   use + " NAME",
 		Short: short,
-		Args:  cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			result, err := c.Admin.PauseSchedule(cmd.Context(), args[0], paused)
 			if err != nil {

@@ -17,7 +17,6 @@ func (g commands) set() *cobra.Command {
 		Short: "Create or replace a schedule without a config file",
 		Long: `Create or replace a schedule without a config file; apply leaves it alone. Omitted flags are reset to their defaults.
 The next run stays as long as the cron spec and time zone do, and a paused schedule stays paused.`,
-		Args: cmdutil.Exactly("NAME"),
 		PreRunE: func(cmd *cobra.Command, args []string) error {
 			if s.Cron == "" || s.Queue == "" {
 				return cmdutil.Usagef("--cron and --queue are required: %s", cmd.UseLine())
@@ -51,7 +50,6 @@ func (g commands) remove() *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete NAME...",
 		Short: "Remove schedules, whether set at run time or by a config file",
-		Args:  cmdutil.AtLeastOne("NAME"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, names []string) error {
 			for _, name := range names {
 				removed, err := c.Admin.DeleteSchedule(cmd.Context(), name)

@@ -17,7 +17,6 @@ func (g commands) list() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list QUEUE",
 		Short: "List the sessions that have messages or state",
-		Args:  cmdutil.Exactly("QUEUE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			p := g.Out.Rows(cmd, "SESSION", "READY", "LOCKED", "RETRYING", "DEFERRED", "OLDEST", "STATE KEYS")
 			err := c.Admin.EachSession(cmd.Context(), args[0], func(s api.Session) bool {
@@ -36,7 +35,6 @@ func (g commands) get() *cobra.Command {
 	return &cobra.Command{
 		Use:   "get QUEUE SESSION [KEY]",
 		Short: "Show the state of a session, or one value of it",
-		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			state, err := c.Admin.SessionState(cmd.Context(), args[0], args[1])
 			if err != nil {
@@ -57,7 +55,6 @@ func (g commands) set() *cobra.Command {
 	return &cobra.Command{
 		Use:   "set QUEUE SESSION KEY VALUE",
 		Short: "Set one state value of an unlocked session",
-		Args:  cmdutil.Exactly("QUEUE", "SESSION", "KEY", "VALUE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			changed, err := c.Admin.SetSessionState(cmd.Context(), args[0], args[1], args[2], []byte(args[3]))
 			if err != nil {
@@ -72,7 +69,6 @@ func (g commands) clear() *cobra.Command {
 	return &cobra.Command{
 		Use:   "clear QUEUE SESSION [KEY]",
 		Short: "Delete the state of an unlocked session, or one value of it",
-		Args:  cmdutil.Between(2, "QUEUE", "SESSION", "KEY"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			changed, err := c.Admin.ClearSessionState(cmd.Context(), args[0], args[1], args[2:])
 			if err != nil {

@@ -40,7 +40,6 @@ replay need a manage token without --entity.
 
 The role deploy is for pipelines: it deploys, promotes and rolls back plugins, and sees their versions, but no messages
 or logs. --plugin limits it to some plugins. The code that it deploys gets the plugin's messages, grants and secrets.`,
-		Args: cmdutil.Exactly("NAME"),
 		PreRunE: func(*cobra.Command, []string) error {
 			if req.Role == "" {
 				return cmdutil.Usagef("--role is missing: choose send, listen, read, operate, deploy or manage")
@@ -69,7 +68,6 @@ func (g commands) list() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List tokens and single sign-on sessions, without their secrets",
-		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, _ []string) error {
 			tokens, err := c.Admin.Tokens(cmd.Context())
 			if err != nil {
@@ -95,7 +93,6 @@ func (g commands) rotate() *cobra.Command {
 An expired token can be rotated too.
 
 The old secret works until the overlap ends, and token list shows when it was last used. If it has leaked, use --overlap 0s.`,
-		Args: cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			if req.Name = args[0]; cmd.Flags().Changed("ttl") {
 				req.TTL = &ttl
@@ -127,7 +124,6 @@ func (g commands) revoke() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke NAME",
 		Short: "Revoke a token, or the sessions of user:NAME; requests and streams end within 2 s",
-		Args:  cmdutil.Exactly("NAME"),
 		RunE: g.Conn.Action(func(cmd *cobra.Command, c *cmdutil.Connection, args []string) error {
 			revoked, err := c.Admin.RevokeTokenAndCountJobs(cmd.Context(), args[0])
 			if err != nil {

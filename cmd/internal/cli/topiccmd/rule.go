@@ -21,7 +21,6 @@ func (g commands) listRules() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list SUBSCRIPTION",
 		Short: "List the rules of a subscription",
-		Args:  cmdutil.Exactly("SUBSCRIPTION"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			rules, err := c.Admin.Rules(cmd.Context(), args[0])
 			if err != nil {
@@ -40,7 +39,6 @@ func (g commands) showRule() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show SUBSCRIPTION RULE",
 		Short: "Show one rule of a subscription",
-		Args:  cmdutil.Exactly("SUBSCRIPTION", "RULE"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			r, err := c.Admin.Rule(cmd.Context(), args[0], args[1])
 			if err != nil {
@@ -60,7 +58,6 @@ func (g commands) testRules() *cobra.Command {
 		Short: "Evaluate a subscription's rules against a message, without sending it",
 		Long: `Evaluate a subscription's rules against a message, without sending it. Specify properties and a body as for send. Shows
 the result of each part of each filter, with the values and types that it compared.`,
-		Args: cmdutil.Exactly("SUBSCRIPTION"),
 		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
 			out = broker.Outgoing{MessageID: m.ID, SessionID: m.Session, TTL: m.TTL, StandardProperties: m.Standard}
 			if err := cmdutil.SetProperties(&out, m.Props); err != nil {

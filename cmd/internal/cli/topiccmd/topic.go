@@ -20,7 +20,6 @@ func (g commands) listTopics() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List all topics with their subscriptions and unrouted message counts",
-		Args:  cmdutil.Exactly(),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			topics, err := c.Admin.Topics(cmd.Context())
 			if err != nil {
@@ -39,7 +38,6 @@ func (g commands) showTopic() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show TOPIC",
 		Short: "Show a topic's status, subscriptions, settings and pending messages",
-		Args:  cmdutil.Exactly("TOPIC"),
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
 			t, err := c.Admin.Topic(cmd.Context(), args[0])
 			if err != nil {

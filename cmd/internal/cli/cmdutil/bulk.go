@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -45,20 +46,12 @@ func PrintBulk(out *term.Console, cmd *cobra.Command, a api.BulkAction) error {
 	pairs := []any{
 		"id", a.ID, "action", strings.TrimSpace(a.Action + " " + a.Rate), "queue", cmp.Or(a.Queue, "(several)"), "status", a.Status, "started", a.Began, "by", a.Client,
 		"done", fmt.Sprintf("%d of %d", a.Done, a.Total), "already gone", a.Gone, "rejected", a.Rejected,
-	}
-	if a.Action == api.JobsForget {
-		pairs = append(pairs, "conversations", a.Conversations)
+		"conversations", term.When(a.Action == api.JobsForget, a.Conversations),
 	}
 	if a.Partial.Count > 0 {
 		pairs = append(pairs, "remains", a.Partial.Warning())
 	}
-	for _, text := range a.Left {
-		pairs = append(pairs, "remains", text)
-	}
-	for _, text := range a.Errors {
-		pairs = append(pairs, "error", text)
-	}
-	return out.Object(cmd, a, pairs...)
+	return out.Object(cmd, a, slices.Concat(pairs, term.Lines("remains", a.Left), term.Lines("error", a.Errors))...)
 }
 
 // AllFlag adds --all to a command that starts a bulk action. No variable can set it, since it confirms one command.

@@ -1,6 +1,7 @@
 package dialogcmd
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -72,34 +73,18 @@ func sidePairs(title string, s *broker.DialogSide) []any {
 	if s.Skipped > 0 {
 		pairs = append(pairs, "  gap", english.Plural(s.Skipped, "message")+" from "+s.FarService+" not handled: dead-lettered on queue "+s.Queue+", purged or lost")
 	}
-	if !s.UnansweredSince.IsZero() {
-		pairs = append(pairs, "  unanswered since", s.UnansweredSince)
-	}
-	if !s.ClosedAt.IsZero() {
-		pairs = append(pairs, "  closed", s.ClosedAt)
-	}
+	pairs = append(pairs, "  unanswered since", term.UnlessZero(s.UnansweredSince), "  closed", term.UnlessZero(s.ClosedAt))
 	if !s.TimerDue.IsZero() {
 		pairs = append(pairs, "  timer due", s.TimerDue, "  timer repeats", s.TimerCron)
 	}
-	pairs = append(pairs, "  sent, received", sentReceived(&s.Endpoint), "  waiting here", s.Waiting)
+	sentReceived := term.When(!s.Ended(), fmt.Sprintf("%d, %d", s.NextSend, s.NextReceive)) // the numbers go when this side ends
+	pairs = append(pairs, "  sent, received", sentReceived, "  waiting here", s.Waiting)
 	pairs = append(pairs, messagePairs(s.Messages, s.Waiting)...)
 	pairs = append(pairs, "  in transmission", s.InTransmission)
 	if s.InTransmission > 0 {
-		status := s.TransmitStatus
-		if status == "" {
-			status = "not tried yet"
-		}
-		pairs = append(pairs, "  transmission", status, "  next try", s.NextTry)
+		pairs = append(pairs, "  transmission", cmp.Or(s.TransmitStatus, "not tried yet"), "  next try", s.NextTry)
 	}
 	return append(pairs, messagePairs(s.Transit, s.InTransmission)...)
-}
-
-// sentReceived is how many messages each way; the numbers go when this side ends.
-func sentReceived(e *broker.Endpoint) string {
-	if e.Ended() {
-		return ""
-	}
-	return fmt.Sprintf("%d, %d", e.NextSend, e.NextReceive)
 }
 
 // messagePairs is a line for each of the messages, and one for how many more

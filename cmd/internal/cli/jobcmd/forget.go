@@ -36,11 +36,8 @@ A workflow's dialogs are erased from the archive. It names their parents and chi
 				g.Out.Warn(left)
 			}
 			g.Out.Warn(jobview.NotErased)
-			pairs := []any{"id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", ")}
-			if len(forgotten.Conversations) > 0 {
-				pairs = append(pairs, "erased conversations", strings.Join(forgotten.Conversations, ", "))
-			}
-			return g.Out.Object(cmd, forgotten, pairs...)
+			return g.Out.Object(cmd, forgotten, "id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", "),
+				"erased conversations", strings.Join(forgotten.Conversations, ", "))
 		}),
 	}
 	cmd.Flags().StringVar(&uid, "uid", "", "only this one of the jobs that had the id (default: all)")

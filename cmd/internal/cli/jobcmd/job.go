@@ -76,16 +76,14 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 		pairs = append(pairs, "waits for", job.WaitsFor)
 	}
 	pairs = append(pairs, conversationPairs(job)...)
-	if job.Duplicate {
-		pairs = append(pairs, "duplicate", "nothing was started: this job already has the id")
-	}
-	pairs = slices.Concat(pairs, startPairs(job), dataPair("progress", job.Stored.Progress), dataPair("result", job.Stored.Result))
+	pairs = append(pairs, "duplicate", term.When(job.Duplicate, "nothing was started: this job already has the id"))
+	pairs = append(pairs, startPairs(job)...)
+	progress, result := job.Stored.Progress, job.Stored.Result
+	pairs = append(pairs, "progress", term.When(progress != nil, progress), "result", term.When(result != nil, result))
 	failure := jobview.SplitError(job.Error.String())
 	pairs = append(pairs, "error", failure.Message, "reason", failure.Reason, "children", jobview.CountsText(job.Children))
 	_, warnings := jobview.SplitWarnings(job)
-	for _, warning := range warnings {
-		pairs = append(pairs, "warning", warning)
-	}
+	pairs = append(pairs, term.Lines("warning", warnings)...)
 	if job.Version == "" || len(job.AttemptHistory) > 0 { // a workflow counts them for each step
 		pairs = append(pairs, "attempts", job.Attempts)
 	}
@@ -98,12 +96,12 @@ func (g commands) print(cmd *cobra.Command, job *api.Job) error {
 	if version := model.ShortDigest(cmp.Or(job.Version, job.EndedBy)); version != model.ShortDigest(native.Digest) {
 		pairs = append(pairs, "version", version)
 	}
-	due := ifSet(job.ScheduledTime)
+	due := term.UnlessZero(job.ScheduledTime.Time())
 	if job.Status == broker.JobWaiting { // it may be only the next check on its children; the timeline has the deadlines
 		due = nil
 	}
 	pairs = append(pairs, "waits for uid", job.After, "also cancelled uid", job.AlsoCancelled, "trace id", job.TraceID,
-		"created", job.CreatedTime, "due", due, "started", ifSet(job.StartedTime), "finished", ifSet(job.FinishedTime))
+		"created", job.CreatedTime, "due", due, "started", term.UnlessZero(job.StartedTime.Time()), "finished", term.UnlessZero(job.FinishedTime.Time()))
 	if err := g.Out.Object(cmd, job, pairs...); err != nil {
 		return err
 	}
@@ -116,15 +114,11 @@ func errorText(text string) string { return jobview.SplitError(term.FirstFrame(t
 // startPairs say what a job was started with.
 func startPairs(job *api.Job) []any {
 	pairs := []any{"rerun of uid", job.RerunOf, "rerun from", job.RerunFrom, "rerun as uid", job.RerunAs}
-	if job.Priority != defaultPriority {
-		pairs = append(pairs, "priority", job.Priority)
-	}
+	pairs = append(pairs, "priority", term.When(job.Priority != defaultPriority, job.Priority))
 	if job.InputKept == nil {
 		return pairs
 	}
-	if job.MessageType != broker.TypeDefault {
-		pairs = append(pairs, "type", job.MessageType)
-	}
+	pairs = append(pairs, "type", term.When(job.MessageType != broker.TypeDefault, job.MessageType))
 	for _, name := range slices.Sorted(maps.Keys(job.Properties)) {
 		if !broker.TraceProperty(name) {
 			pairs = append(pairs, "property", name+"="+job.Stored.Input.Properties[name])
@@ -136,18 +130,4 @@ func startPairs(job *api.Job) []any {
 		return append(pairs, "input", "(no input was kept)")
 	}
 	return append(pairs, "input", job.Stored.Input.Body)
-}
-
-func dataPair(label string, data []byte) []any {
-	if data == nil {
-		return nil
-	}
-	return []any{label, data}
-}
-
-func ifSet(t api.Time) any {
-	if t.Time().IsZero() {
-		return nil
-	}
-	return t
 }

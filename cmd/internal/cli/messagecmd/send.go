@@ -9,6 +9,7 @@ import (
 	"parley/api"
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 )
 
 // send prints what was accepted also when not all was.
@@ -59,11 +60,8 @@ how many.`,
 			if r.Duplicate {
 				return g.Out.Object(cmd, r, "message id", r.MessageID, "duplicate", "dropped as a duplicate: the queue has already seen this message id")
 			}
-			pairs := []any{"sequence number", r.SequenceNumber, "message id", r.MessageID, "count", max(1, r.Count)}
-			if r.Unrouted {
-				pairs = append(pairs, "unrouted", "dropped: no subscription selected it; parley rule test shows why")
-			}
-			return errors.Join(err, g.Out.Object(cmd, r, pairs...))
+			return errors.Join(err, g.Out.Object(cmd, r, "sequence number", r.SequenceNumber, "message id", r.MessageID, "count", max(1, r.Count),
+				"unrouted", term.When(r.Unrouted, "dropped: no subscription selected it; parley rule test shows why")))
 		}),
 	}
 	f := cmd.Flags()

@@ -1,11 +1,13 @@
 package plugincmd
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 )
 
 type deletedPlugin struct {
@@ -47,20 +49,10 @@ The command lists what it destroys and what remains. If it is interrupted, the p
 			if err := c.Admin.DeletePlugin(cmd.Context(), args[0]); err != nil {
 				return err
 			}
-			return g.Out.Object(cmd, deleted, deleted.pairs()...)
+			pairs := []any{"plugin", deleted.Plugin, "status", deleted.Status}
+			return g.Out.Object(cmd, deleted, slices.Concat(pairs, term.Lines("destroyed", deleted.Destroys), term.Lines("remains", deleted.Remains))...)
 		}),
 	}
 	sure.Flag(cmd)
 	return cmd
-}
-
-func (d *deletedPlugin) pairs() []any {
-	pairs := []any{"plugin", d.Plugin, "status", d.Status}
-	for _, what := range d.Destroys {
-		pairs = append(pairs, "destroyed", what)
-	}
-	for _, what := range d.Remains {
-		pairs = append(pairs, "remains", what)
-	}
-	return pairs
 }

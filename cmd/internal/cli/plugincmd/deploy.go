@@ -242,18 +242,11 @@ func runRollout[R any](g commands, cmd *cobra.Command, plugin string, do func(co
 }
 
 func (g commands) printDeployed(cmd *cobra.Command, d *api.Deployed) error {
-	var before, module, pinned any
-	if d.Jobs > 0 {
-		pinned = english.Plural(d.Jobs, "unfinished job")
-	}
-	if deploy.InRegistry(d.Module) { // its tag may mean another module tomorrow
-		module = d.Module
-	}
-	if d.Before != "" && d.Before != d.SHA256 {
-		before = model.ShortDigest(d.Before)
-	}
+	pinned := term.When(d.Jobs > 0, english.Plural(d.Jobs, "unfinished job"))
+	module := term.When(deploy.InRegistry(d.Module), d.Module) // its tag may mean another module tomorrow
+	before := term.When(d.Before != "" && d.Before != d.SHA256, model.ShortDigest(d.Before))
 	return g.Out.Object(cmd, d, "plugin", d.Plugin, "module", module, "version", model.ShortDigest(d.SHA256), "status", rolloutText[d.Status], "before", before,
-		"may now", orNone(d.Added), "may no more", orNone(d.Dropped), "runs on", cmp.Or(runsOn(d.Hosts, d.SHA256), "none; those that start run it"),
+		"may now", joined(d.Added), "may no more", joined(d.Dropped), "runs on", cmp.Or(runsOn(d.Hosts, d.SHA256), "none; those that start run it"),
 		"on other versions", pinned)
 }
 
@@ -283,10 +276,4 @@ func hostsText(hosts []api.HostVersion, digest string) string {
 	return strings.Join(parts, ", ")
 }
 
-// orNone is a list on one line, or nil for an empty one.
-func orNone(list []string) any {
-	if len(list) == 0 {
-		return nil
-	}
-	return strings.Join(list, ", ")
-}
+func joined(list []string) string { return strings.Join(list, ", ") }

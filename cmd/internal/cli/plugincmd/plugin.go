@@ -220,9 +220,7 @@ func (g commands) print(cmd *cobra.Command, info guest.Info, m *manifest.Manifes
 		"limit effect bytes", kib(int64(info.Limits.EffectBytes)), "limit host calls", info.Limits.HostCalls,
 	}
 	pairs = append(pairs, manifestRows(m)...)
-	for _, c := range info.Needs {
-		pairs = append(pairs, "needs capability", string(c))
-	}
+	pairs = append(pairs, term.Lines("needs capability", j.Needs)...)
 	for _, f := range j.Imports {
 		pairs = append(pairs, "imports", f.Module+"."+f.Name+" "+f.Kind)
 	}
@@ -253,16 +251,8 @@ func manifestRows(m *manifest.Manifest) []any {
 	if m == nil {
 		return nil
 	}
-	rows := []any{"name", m.Name, "abi", m.ABI}
-	add := func(key string, values []string) {
-		for _, v := range values {
-			rows = append(rows, key, v)
-		}
-	}
-	add("handles queue", m.Queues)
-	add("handles type", m.Types)
-	add("asks for", m.Capabilities)
-	add("packs", m.Files)
+	rows := slices.Concat([]any{"name", m.Name, "abi", m.ABI},
+		term.Lines("handles queue", m.Queues), term.Lines("handles type", m.Types), term.Lines("asks for", m.Capabilities), term.Lines("packs", m.Files))
 	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
 		s := m.Config[key]
 		says := []string{s.Type}

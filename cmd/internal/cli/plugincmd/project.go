@@ -9,6 +9,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
 	"parley/internal/model"
 )
@@ -111,21 +112,19 @@ func (g commands) printRelease(cmd *cobra.Command, r *api.Release, err error) er
 	for _, text := range r.Warnings {
 		g.Out.Warn(text)
 	}
-	pairs := []any{"release", orNone(strings.Fields(r.ID)), "status", strings.ReplaceAll(r.Status, "_", " ")}
+	pairs := []any{"release", r.ID, "status", strings.ReplaceAll(r.Status, "_", " ")}
 	for _, d := range r.Plugins {
 		versions := model.ShortDigest(d.SHA256)
 		if d.Before != d.SHA256 {
 			versions = model.ShortDigest(d.Before) + " → " + versions
 		}
 		pairs = append(pairs, "plugin", d.Plugin+" "+versions+", "+strings.ReplaceAll(d.Status, "_", " ")+"; runs on "+cmp.Or(runsOn(d.Hosts, d.SHA256), "none"),
-			"may now", orNone(d.Added), "may no more", orNone(d.Dropped))
+			"may now", joined(d.Added), "may no more", joined(d.Dropped))
 	}
 	for _, c := range r.Definitions {
 		pairs = append(pairs, c.Action, strings.TrimSuffix(strings.ReplaceAll(c.Kind, "_", " ")+" "+c.Name+": "+c.Detail, ": "))
 	}
-	for _, text := range r.Remains {
-		pairs = append(pairs, "remains", text)
-	}
+	pairs = append(pairs, term.Lines("remains", r.Remains)...)
 	if err == nil && r.Incomplete != "" {
 		err = errors.New(r.Incomplete)
 	}

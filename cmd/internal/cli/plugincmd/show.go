@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,19 +67,11 @@ func (g commands) printTable(cmd *cobra.Command, t table) error {
 func summaryOf(d *api.PluginDetail) []any {
 	messages := fmt.Sprintf("%d, in %s", d.Total.Messages, english.Plural(d.Total.Attempts, "attempt"))
 	pairs := []any{"plugin", d.Plugin, "since", d.Start.Time(), "messages", messages, "failed", model.Failures(d.Total.Messages, d.Total.Failed)}
-	if d.Total.FailedJobs > 0 {
-		pairs = append(pairs, "failed jobs", d.Total.FailedJobs)
-	}
-	if len(d.Hosts) == 0 {
-		pairs = append(pairs, "hosts", "none serves it")
-	}
+	pairs = append(pairs, "failed jobs", term.When(d.Total.FailedJobs > 0, d.Total.FailedJobs), "hosts", term.When(len(d.Hosts) == 0, "none serves it"))
 	if d.DroppedLines+d.DroppedFailures > 0 {
 		pairs = append(pairs, "dropped", english.Plural(d.DroppedLines, "log line")+", the output of "+english.Plural(d.DroppedFailures, "failure"))
 	}
-	for _, warning := range d.Warnings {
-		pairs = append(pairs, "warning", warning)
-	}
-	return append(append(pairs, "grants", strings.Join(d.Capabilities, ", ")), valuePairs(d.Values)...)
+	return slices.Concat(pairs, term.Lines("warning", d.Warnings), []any{"grants", joined(d.Capabilities)}, valuePairs(d.Values))
 }
 
 func versionsOf(d *api.PluginDetail) table {

@@ -7,6 +7,7 @@ import (
 
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/cmd/internal/cli/term"
 	"parley/internal/model"
 	"parley/internal/text/english"
 )
@@ -60,10 +61,8 @@ example message. For an aborted canary, shows the reason and the jobs that it le
 }
 
 func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
-	pairs := []any{"plugin", t.Plugin, "version", model.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", orNone(t.Added), "may no more", orNone(t.Dropped)}
-	if !t.Deadline.Time().IsZero() {
-		pairs = append(pairs, "deadline", t.Deadline)
-	}
+	pairs := []any{"plugin", t.Plugin, "version", model.ShortDigest(t.SHA256), "status", rolloutText[t.Status], "may now", joined(t.Added), "may no more", joined(t.Dropped)}
+	pairs = append(pairs, "deadline", term.UnlessZero(t.Deadline.Time()))
 	switch t.Status {
 	case api.RolloutRefused:
 		return g.Out.Object(cmd, t, pairs...)
@@ -77,14 +76,6 @@ func (g commands) printTrial(cmd *cobra.Command, t *api.Trial) error {
 		pairs = append(pairs, "share", english.Percent(t.Share))
 	}
 	pairs = append(pairs, "failed", model.Failures(t.Units, t.Failed), "beside it", model.ShortDigest(t.Kept), "of that failed", model.Failures(t.KeptUnits, t.KeptFailed))
-	if t.Waiting > 0 {
-		pairs = append(pairs, "still waiting", english.Plural(t.Waiting, "provisional result"))
-	}
-	if t.Objection != "" {
-		pairs = append(pairs, "warning", t.Objection)
-	}
-	for _, warning := range t.Warnings {
-		pairs = append(pairs, "warning", warning)
-	}
-	return g.Out.Object(cmd, t, pairs...)
+	pairs = append(pairs, "still waiting", term.When(t.Waiting > 0, english.Plural(t.Waiting, "provisional result")), "warning", t.Objection)
+	return g.Out.Object(cmd, t, append(pairs, term.Lines("warning", t.Warnings)...)...)
 }

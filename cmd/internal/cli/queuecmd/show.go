@@ -216,9 +216,7 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if held := state.HeldBack; held != nil {
 		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)
 	}
-	if state.Inbound > 0 {
-		pairs = append(pairs, "waiting for it", english.Plural(state.Inbound, "message")+" in the transmission queues of others")
-	}
+	pairs = append(pairs, "waiting for it", term.When(state.Inbound > 0, english.Plural(state.Inbound, "message")+" in the transmission queues of others"))
 	if hosts := state.DeadBy; len(hosts) > 0 {
 		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")
 	}
@@ -226,10 +224,8 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		h := &q.Holders[i]
 		pairs = append(pairs, "  "+english.Plural(h.Messages, "message")+" held by", term.HolderText(h))
 	}
-	if n.EarlySignals > 0 {
-		pairs = append(pairs, "early signals", n.EarlySignals)
-	}
 	pairs = append(pairs,
+		"early signals", term.When(n.EarlySignals > 0, n.EarlySignals),
 		"ready", n.Ready, "locked", n.Locked, "retrying", n.Retrying, "scheduled", n.Scheduled, "deferred", n.Deferred,
 		"dead-letter", n.DeadLetter, "in transmission", n.Transmission, "transfer dead-letter", n.TransferDeadLetter,
 		"retained", n.Retained, "total", n.Total, "bytes", q.Bytes, "entries lost", q.EntriesLost, "open conversations", q.Open, "ended conversations", q.Ended,
@@ -237,46 +233,30 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		"poison handling", broker.OnOff(q.Poison.On)+" (off after "+english.Plural(q.Poison.Rollbacks, "rollback")+", counted per "+q.Poison.Scope+")",
 		"max delivery count", q.MaxDelivery, "acts first", limit.Rule+" at "+english.Plural(limit.At, "failure"),
 		"retry pause", q.Retry.Initial.String()+" to "+q.Retry.Max.String(),
-		"lock duration", q.LockDuration, "max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL), "dead letters are kept", term.KeptFor(q.KeepDead),
+		"lock duration", q.LockDuration, "max message size", q.MaxMessageSize, "time to live", term.OrForever(q.DefaultTTL),
+		"dead letters are kept", term.When(q.KeepDead != 0, q.KeepDead),
 		"expired to dead-letter", broker.OnOff(q.DeadLetterTTL), "on dead letter", q.AfterDeadLetter(), "auto end", broker.OnOff(q.AutoEnd),
 		"durable", term.DurableText(q.Durable, q.SkipReplicas), "forwards to", q.ForwardTo, "forwards dead letters to", q.ForwardDeadTo,
 		"retention", broker.OnOff(q.Retention), "archive", broker.OnOff(q.Archive),
+		"expired", term.When(q.Expired > 0, english.Plural(q.Expired, "message")+" dropped"),
+		"archive retention", term.When(q.ArchiveRetention > 0, q.ArchiveRetention), "archive database", q.ArchiveDatabase,
 	)
-	if q.Expired > 0 {
-		pairs = append(pairs, "expired", english.Plural(q.Expired, "message")+" dropped")
-	}
-	if q.ArchiveRetention > 0 {
-		pairs = append(pairs, "archive retention", q.ArchiveRetention)
-	}
-	if q.ArchiveDatabase != "" {
-		pairs = append(pairs, "archive database", q.ArchiveDatabase)
-	}
 	for _, r := range q.DeadReasons {
 		pairs = append(pairs, "  dead-letter "+r.Reason, fmt.Sprintf("%d, %d ever", r.Now, r.Ever))
 	}
-	if q.MaxSize > 0 {
-		pairs = append(pairs, "max size", fmt.Sprintf("%d bytes, of which %d are used, dead letters included", q.MaxSize, q.QuotaBytes))
-	}
-	if q.WaitOnFullTarget {
-		pairs = append(pairs, "on full target", "wait")
-	}
-	if q.ExpectedDuration > 0 {
-		pairs = append(pairs, "expected duration", q.ExpectedDuration)
-	}
-	if q.MaxStateSize > 0 {
-		pairs = append(pairs, "max state size", q.MaxStateSize)
-	}
+	pairs = append(pairs,
+		"max size", term.When(q.MaxSize > 0, fmt.Sprintf("%d bytes, of which %d are used, dead letters included", q.MaxSize, q.QuotaBytes)),
+		"on full target", term.When(q.WaitOnFullTarget, "wait"),
+		"expected duration", term.When(q.ExpectedDuration > 0, q.ExpectedDuration),
+		"max state size", term.When(q.MaxStateSize > 0, q.MaxStateSize),
+	)
 	pairs = append(pairs, jobPairs(q)...)
 	pairs = append(pairs, flowControlPairs(q)...)
-	if q.ValidateMessages {
-		pairs = append(pairs, "validate messages", "on")
-	}
-	if q.ExpireSessions {
-		pairs = append(pairs, "expire whole sessions", "on")
-	}
-	if q.DetectDuplicates {
-		pairs = append(pairs, "duplicates", fmt.Sprintf("%d dropped; an id is known for %v after the first", q.Duplicates, q.DuplicateWindow))
-	}
+	pairs = append(pairs,
+		"validate messages", term.When(q.ValidateMessages, "on"),
+		"expire whole sessions", term.When(q.ExpireSessions, "on"),
+		"duplicates", term.When(q.DetectDuplicates, fmt.Sprintf("%d dropped; an id is known for %v after the first", q.Duplicates, q.DuplicateWindow)),
+	)
 	pairs = append(pairs, rulePairs(q)...)
 	if q.Parked > 0 {
 		pairs = append(pairs, "parked", english.Plural(q.Parked, "group")+", until their dead letters are resubmitted or purged, or their conversations end")

@@ -81,15 +81,11 @@ func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
 	if schedule.Warning != "" {
 		g.Out.Warn(schedule.Warning)
 	}
-	if s.Body != "" {
-		pairs = append(pairs, "body", term.Preview([]byte(s.Body)))
-	}
+	pairs = append(pairs, "body", term.When(s.Body != "", term.Preview([]byte(s.Body))))
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		pairs = append(pairs, "property", term.Preview([]byte(name+"="+s.Properties[name])))
 	}
-	if s.Runtime {
-		pairs = append(pairs, "set", "at run time")
-	}
+	pairs = append(pairs, "set", term.When(s.Runtime, "at run time"))
 	return g.Out.Object(cmd, schedule, pairs...)
 }
 

@@ -145,9 +145,7 @@ func messageDetail(m *broker.Message, status bool) []any {
 	}
 	if d := m.Dead; d != nil {
 		pairs = append(pairs, "dead since", d.At, "reason", d.Reason, "description", d.Description, "source", d.Source, "target", d.Target, "last error", d.LastError)
-		if d.Parks {
-			pairs = append(pairs, "parks", "its conversation or session is blocked until it is resubmitted or purged")
-		}
+		pairs = append(pairs, "parks", When(d.Parks, "its conversation or session is blocked until it is resubmitted or purged"))
 	}
 	pairs = append(pairs, historyRows(m)...)
 	pairs = append(pairs, propertyPairs(m)...)

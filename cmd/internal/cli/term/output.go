@@ -86,6 +86,22 @@ func (c *Console) Object(cmd *cobra.Command, v any, pairs ...any) error {
 	return writePairs(cmd.OutOrStdout(), pairs)
 }
 
+// When returns a value for a pair that is left out unless isShown.
+func When(isShown bool, value any) any {
+	if !isShown {
+		return nil
+	}
+	return value
+}
+
+// Lines returns a pair with the label for each of the values.
+func Lines(label string, values []string) (pairs []any) {
+	for _, value := range values {
+		pairs = append(pairs, label, value)
+	}
+	return pairs
+}
+
 // writePairs prints pairs of label and value, one a line; on a terminal a
 // longer value goes on below itself. A nil or empty value is left out.
 func writePairs(w io.Writer, pairs []any) error {

@@ -13,14 +13,6 @@ func OrForever(d time.Duration) string {
 	return d.String()
 }
 
-// KeptFor is how long dead letters are kept, when there is an end to it.
-func KeptFor(d time.Duration) any {
-	if d == 0 {
-		return nil
-	}
-	return d.String()
-}
-
 // DurableText is how many replicas a queue waits for.
 func DurableText(n int, skipReplicas bool) string {
 	switch {
@@ -33,6 +25,9 @@ func DurableText(n int, skipReplicas bool) string {
 	}
 	return fmt.Sprintf("%d replicas confirm", n)
 }
+
+// UnlessZero returns a value for a pair that is left out if t is not set.
+func UnlessZero(t time.Time) any { return When(!t.IsZero(), t) }
 
 // OrNever is an instant of which there may be none.
 func OrNever(t time.Time) any {

@@ -53,13 +53,8 @@ func (g commands) showTopic() *cobra.Command {
 			for _, subscription := range c.SubscriptionsWithDeadLetters(cmd.Context(), &t) {
 				pairs = append(pairs, "dead letters of "+subscription.Name, subscription.Counts.DeadLetter)
 			}
-			pairs = append(pairs, "compression", q.Compression)
-			if q.MaxSize > 0 {
-				pairs = append(pairs, "max size", fmt.Sprintf("%d bytes, of which %d are used", q.MaxSize, q.QuotaBytes))
-			}
-			if q.Topic.FilterDialect != "" {
-				pairs = append(pairs, "filter dialect", q.Topic.FilterDialect)
-			}
+			size := term.When(q.MaxSize > 0, fmt.Sprintf("%d bytes, of which %d are used", q.MaxSize, q.QuotaBytes))
+			pairs = append(pairs, "compression", q.Compression, "max size", size, "filter dialect", q.Topic.FilterDialect)
 			return g.Out.Object(cmd, t, append(pairs, queuecmd.BlockedPairs(q)...)...)
 		}),
 	}

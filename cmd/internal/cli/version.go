@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/internal/cli/term"
 	"parley/internal/system/buildinfo"
 )
 
@@ -14,10 +13,7 @@ func versionCommand(d cmdutil.Deps) *cobra.Command {
 		Short: "Print the release number and the commit",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			build := buildinfo.Current()
-			if d.Settings.JSON() {
-				return term.WriteJSON(cmd.OutOrStdout(), build)
-			}
-			return term.WriteText(cmd.OutOrStdout(), "parley version "+build.String()+"\n")
+			return d.Out.Result(cmd, build, "parley version %s\n", build.String())
 		},
 	}
 }

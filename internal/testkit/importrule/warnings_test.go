@@ -66,7 +66,7 @@ func readStatement(f source, n ast.Node) (isNamed bool, text, argument string) {
 			name := types.ExprString(n.Fun)
 			name = name[strings.LastIndex(name, ".")+1:]
 			isBrokerLog := name == "Log" && under(f.dir, "broker") // it has no level but that of a warning
-			if (isBrokerLog || slices.Contains([]string{"Warn", "warn", "warnf"}, name)) && len(n.Args) > 0 {
+			if (isBrokerLog || slices.Contains([]string{"Warn", "WarnAll", "warn", "warnf"}, name)) && len(n.Args) > 0 {
 				isNamed, argument = true, types.ExprString(n.Args[0])
 			}
 		case *ast.BasicLit:

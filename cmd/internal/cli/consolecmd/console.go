@@ -53,13 +53,10 @@ To share a console with a team, turn on host.api in the config file of parley se
 			if err != nil {
 				return err
 			}
-			if g.Settings.JSON() {
-				_ = term.WriteJSON(cmd.OutOrStdout(), struct {
-					URL string `json:"console"`
-				}{link})
-			} else {
-				_ = term.Printf(cmd.OutOrStdout(), "Console for namespace %s. This link logs you in once:\n\n  %s\n\nPress Ctrl-C to stop.\n", c.Client.Namespace(), link)
-			}
+			login := struct {
+				URL string `json:"console"`
+			}{link}
+			_ = g.Out.Result(cmd, login, "Console for namespace %s. This link logs you in once:\n\n  %s\n\nPress Ctrl-C to stop.\n", c.Client.Namespace(), link)
 			return serve(cmd.Context())
 		}),
 	}

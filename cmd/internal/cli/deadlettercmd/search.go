@@ -41,9 +41,8 @@ func (g commands) find(cmd *cobra.Command, c *cmdutil.Link, s *searchFlags) (api
 	progress := g.Out.Progress("searching the dead letters", 0)
 	found, err := c.Admin.SearchDeadLetters(cmd.Context(), api.DeadLetterSearchRequest{Queue: s.queue, Filter: s.Filter, WholeWords: s.wholeWords})
 	progress.End()
-	if g.Out.WarnSkipped(found.Skipped); found.Incomplete != "" {
-		g.Out.Warn(found.Incomplete)
-	}
+	g.Out.WarnSkipped(found.Skipped)
+	g.Out.WarnAll(found.Incomplete)
 	if found.Partial.Count > 0 && s.wholeWords {
 		g.Out.Warn(found.Partial.Warning())
 	}

@@ -190,9 +190,7 @@ func (g commands) end() *cobra.Command {
 			return g.Out.Each(cmd, term.Tally{Noun: "conversation", Verb: "ended"}, "handle", "status", args, func(handle string) (any, any, error) {
 				e.Handle = handle
 				ended, err := c.Admin.EndDialog(cmd.Context(), e)
-				if ended.Warning != "" {
-					g.Out.Warn(ended.Warning)
-				}
+				g.Out.WarnAll(ended.Warning)
 				return ended, "ended", err
 			})
 		}),

@@ -32,9 +32,7 @@ A workflow's dialogs are erased from the archive. It names their parents and chi
 			for _, other := range forgotten.Related {
 				g.Out.Warn(jobview.RelativeRemains(other))
 			}
-			for _, left := range forgotten.Left {
-				g.Out.Warn(left)
-			}
+			g.Out.WarnAll(forgotten.Left...)
 			g.Out.Warn(jobview.NotErased)
 			return g.Out.Object(cmd, forgotten, "id", forgotten.ID, "erased uids", strings.Join(forgotten.UIDs, ", "),
 				"erased conversations", strings.Join(forgotten.Conversations, ", "))

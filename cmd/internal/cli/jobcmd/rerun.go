@@ -104,9 +104,7 @@ func (g commands) printPlan(cmd *cobra.Command, plan *api.RerunPlan, dryRun bool
 			err = term.Printf(g.Out.Stderr, "then: any step that it had not reached\n")
 		}
 	}
-	for _, warning := range plan.Warnings {
-		g.Out.Warn(warning)
-	}
+	g.Out.WarnAll(plan.Warnings...)
 	return err
 }
 

@@ -167,12 +167,8 @@ The work runs for as long as this command does. The console and parley bulk can 
 			if err != nil {
 				return err
 			}
-			if preview.Incomplete != "" {
-				g.Out.Warn(preview.Incomplete)
-			}
-			for _, warning := range preview.Warnings {
-				g.Out.Warn(warning)
-			}
+			g.Out.WarnAll(preview.Incomplete)
+			g.Out.WarnAll(preview.Warnings...)
 			if preview.Partial.Count > 0 {
 				g.Out.Warn(preview.Partial.Warning())
 			}

@@ -9,7 +9,6 @@ import (
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/internal/cli/term"
 	"parley/internal/model/convert"
 	"parley/internal/text/english"
 )
@@ -66,13 +65,7 @@ func (g commands) printAudit(cmd *cobra.Command, rep broker.AuditReport) error {
 	if err := p.End(""); err != nil {
 		return err
 	}
-	var err error
-	if g.Settings.JSON() {
-		err = term.WriteJSON(cmd.OutOrStdout(), convert.AuditSummary(rep))
-	} else {
-		err = term.Printf(cmd.OutOrStdout(), "%s\n", auditSummary(rep))
-	}
-	if err != nil {
+	if err := g.Out.Result(cmd, convert.AuditSummary(rep), "%s\n", auditSummary(rep)); err != nil {
 		return err
 	}
 	var errs []error

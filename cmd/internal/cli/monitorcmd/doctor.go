@@ -12,7 +12,6 @@ import (
 	"parley/api"
 	"parley/client"
 	"parley/cmd/internal/cli/cmdutil"
-	"parley/cmd/internal/cli/term"
 	"parley/internal/config"
 	"parley/internal/hidden/inadmin"
 	"parley/internal/plugin/templates"
@@ -126,8 +125,5 @@ func (g commands) printACL(cmd *cobra.Command, opt client.Options) error {
 	if err != nil {
 		return err
 	}
-	if g.Settings.JSON() {
-		return term.WriteJSON(cmd.OutOrStdout(), acl)
-	}
-	return term.Printf(cmd.OutOrStdout(), "%s\n# to enable all doctor checks, add: +%s\n", acl.Line, strings.Join(acl.Advised, " +"))
+	return g.Out.Result(cmd, acl, "%s\n# to enable all doctor checks, add: +%s\n", acl.Line, strings.Join(acl.Advised, " +"))
 }

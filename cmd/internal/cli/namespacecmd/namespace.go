@@ -113,9 +113,6 @@ type summaryJSON struct {
 }
 
 func (g commands) printSummary(cmd *cobra.Command, done, namespace string, s admin.ExportSummary) error {
-	if g.Settings.JSON() {
-		return term.WriteJSON(cmd.OutOrStdout(), summaryJSON{namespace, api.Time(s.Time), s.Keys, s.Bytes})
-	}
-	return term.Printf(cmd.OutOrStdout(), "%s namespace %s: %s, %s (the export began at %s)\n",
+	return g.Out.Result(cmd, summaryJSON{namespace, api.Time(s.Time), s.Keys, s.Bytes}, "%s namespace %s: %s, %s (the export began at %s)\n",
 		done, namespace, english.Plural(s.Keys, "key"), english.Bytes(s.Bytes), term.Cell(s.Time))
 }

@@ -226,9 +226,7 @@ func runRollout[R any](g commands, cmd *cobra.Command, plugin string, do func(co
 		}
 	})
 	waiting.End()
-	for _, warning := range result.Warnings {
-		g.Out.Warn(warning)
-	}
+	g.Out.WarnAll(result.Warnings...)
 	if err == nil && result.Incomplete != "" {
 		err = errors.New(result.Incomplete)
 	}

@@ -40,9 +40,7 @@ canaries stay: finish with another deploy, or end them with rollback.`,
 			return r.flags.promotion.check(cmd.Flags(), g.Settings, true, r.flags.trial.share)
 		},
 		RunE: g.withProject(&path, func(cmd *cobra.Command, c *cmdutil.Link, f *config.File, _ []string) error {
-			for _, text := range f.Warnings() {
-				g.Out.Warn(text)
-			}
+			g.Out.WarnAll(f.Warnings()...)
 			r.canaryRun, r.file, r.req.Wait = canaryRun{rolloutsOf(c), g.Out, r.flags.promotion}, f, r.flags.wait
 			return r.run(cmd)
 		}),
@@ -109,9 +107,7 @@ func (g commands) printRelease(cmd *cobra.Command, r *api.Release, err error) er
 	if r.Status == "" {
 		return err
 	}
-	for _, text := range r.Warnings {
-		g.Out.Warn(text)
-	}
+	g.Out.WarnAll(r.Warnings...)
 	pairs := []any{"release", r.ID, "status", strings.ReplaceAll(r.Status, "_", " ")}
 	for _, d := range r.Plugins {
 		versions := model.ShortDigest(d.SHA256)

@@ -68,9 +68,7 @@ func (g commands) set() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			for _, warning := range values.Warnings {
-				g.Out.Warn(warning)
-			}
+			g.Out.WarnAll(values.Warnings...)
 			if values.Incomplete != "" {
 				err = errors.New(values.Incomplete)
 			}

@@ -97,9 +97,7 @@ func purge(ctx context.Context, c *cmdutil.Link, sure *cmdutil.Confirmation, req
 		what = english.Plural(plan.Messages, "dead letter") + " of " + plan.Path
 	}
 	warnOfSkippedUndo(ctx, c, sure.Out, plan.Path)
-	if plan.Warning != "" {
-		sure.Out.Warn(plan.Warning)
-	}
+	sure.Out.WarnAll(plan.Warning)
 	if err := sure.Ask("permanently deletes %s", what); err != nil {
 		return api.Purged{}, err
 	}

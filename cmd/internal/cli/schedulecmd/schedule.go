@@ -78,9 +78,7 @@ func (g commands) print(cmd *cobra.Command, schedule api.Schedule) error {
 		pairs = append(pairs, "then", at)
 	}
 	pairs = append(pairs, "overlap", schedule.Overlap, "skipped runs", s.Skipped, "missed runs", s.Missed)
-	if schedule.Warning != "" {
-		g.Out.Warn(schedule.Warning)
-	}
+	g.Out.WarnAll(schedule.Warning)
 	pairs = append(pairs, "body", term.When(s.Body != "", term.Preview([]byte(s.Body))))
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		pairs = append(pairs, "property", term.Preview([]byte(name+"="+s.Properties[name])))

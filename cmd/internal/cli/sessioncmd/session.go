@@ -74,9 +74,7 @@ func (g commands) clear() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if changed.Advice != "" {
-				g.Out.Warn(changed.Advice)
-			}
+			g.Out.WarnAll(changed.Advice)
 			return g.Out.Object(cmd, changed, "session", changed.Session, "outcome", changed.Outcome)
 		}),
 	}

@@ -4,9 +4,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-
-	"golang.org/x/term"
 
 	"parley/api"
 	"parley/internal/runner/redact"
@@ -49,11 +46,17 @@ func (c *Console) Warn(msg string, args ...any) {
 	_ = Printf(c.Stderr, "warning: %s\n", msg)
 }
 
-// OnTerminal reports whether a person is at the standard input.
-func (c *Console) OnTerminal() bool {
-	f, ok := c.Stdin.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
+// WarnAll prints a warning for each text that is not empty.
+func (c *Console) WarnAll(texts ...string) {
+	for _, text := range texts {
+		if text != "" {
+			c.Warn(text)
+		}
+	}
 }
+
+// OnTerminal reports whether a person is at the standard input.
+func (c *Console) OnTerminal() bool { return isTerminal(c.Stdin) }
 
 // WarnSkipped reports messages on which --where could not be evaluated.
 func (c *Console) WarnSkipped(s api.Skipped) {

@@ -86,8 +86,5 @@ type readyJSON struct {
 
 // Ready tells whoever started serve that messages are handled from now on.
 func (c *Console) Ready(cmd *cobra.Command) error {
-	if c.Settings.JSON() {
-		return WriteJSON(cmd.OutOrStdout(), readyJSON{"ready"})
-	}
-	return Printf(cmd.OutOrStdout(), "ready\n")
+	return c.Result(cmd, readyJSON{"ready"}, "ready\n")
 }

@@ -86,6 +86,14 @@ func (c *Console) Object(cmd *cobra.Command, v any, pairs ...any) error {
 	return writePairs(cmd.OutOrStdout(), pairs)
 }
 
+// Result prints one thing: v as JSON, or the text of format.
+func (c *Console) Result(cmd *cobra.Command, v any, format string, args ...any) error {
+	if c.Settings.JSON() {
+		return WriteJSON(cmd.OutOrStdout(), v)
+	}
+	return Printf(cmd.OutOrStdout(), format, args...)
+}
+
 // When returns a value for a pair that is left out unless isShown.
 func When(isShown bool, value any) any {
 	if !isShown {

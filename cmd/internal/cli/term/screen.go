@@ -42,9 +42,8 @@ func (c *Console) SupportsEscapes(w io.Writer) bool {
 	return isTerminal(w) && c.Settings.Getenv("TERM") != "dumb"
 }
 
-// isTerminal reports whether a person reads w.
-func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
+func isTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 

@@ -133,9 +133,7 @@ func (g commands) revoke() *cobra.Command {
 				g.Out.Warn("this cuts off " + english.Plural(revoked.UnfinishedJobs, "unfinished job") + ": no other send token can signal or cancel what this one started, " +
 					"but the role operate can. To replace a secret and keep its jobs, use parley token rotate")
 			}
-			if revoked.Incomplete != "" {
-				g.Out.Warn(revoked.Incomplete)
-			}
+			g.Out.WarnAll(revoked.Incomplete)
 			return g.Out.Object(cmd, revoked, "name", revoked.Name, "status", revoked.Status)
 		}),
 	}

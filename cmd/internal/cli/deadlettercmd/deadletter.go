@@ -8,14 +8,18 @@ import (
 	"parley/api"
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/cmd/internal/cli/messagecmd"
+	"parley/cmd/internal/cli/queuecmd"
 	"parley/internal/model/convert"
 )
 
-// command is the group.
-func (g commands) command() *cobra.Command {
+type commands cmdutil.Deps
+
+// Command returns the command "deadletter".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g := commands(d)
 	return cmdutil.Group("deadletter", "Inspect, resubmit and purge dead letters",
 		g.list(), g.search(), g.groups(), g.export(), g.show(), g.resubmit(), g.purge(),
-		messagecmd.EditCommand(cmdutil.Deps(g), "Resubmit a dead letter with a changed body or properties", convert.DeadLetterPath),
+		messagecmd.EditCommand(d, "Resubmit a dead letter with a changed body or properties", convert.DeadLetterPath),
 	)
 }
 
@@ -72,4 +76,16 @@ uses the current state of the session or conversation.`,
 	cmd.Flags().BoolVar(&asCase, "as-case", false, "print a case for parley plugin test (see parley docs plugin-tests)")
 	cmd.Flags().StringVar(&file, "config", "", "host config file; the queue's plugin in it supplies the case's config, capabilities and limits")
 	return cmdutil.MessageIDFlag(cmd)
+}
+
+// purge takes a queue and means its dead-letter queue. It deletes all that is there, or what flags choose.
+func (g commands) purge() *cobra.Command {
+	var s cmdutil.DeadLetterFlags
+	cmd := queuecmd.PurgeCommand(cmdutil.Deps(g), "Delete all or selected dead letters of a queue", &s)
+	cmd.Use = "purge PATH... [--group G] [--where CONDITION] [--since T] [--until T] [--yes]"
+	possible := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error { return cmp.Or(s.Read(), possible(cmd, args)) }
+	s.Flags(cmd)
+	s.GroupFlag(cmd)
+	return cmdutil.Changes(cmd)
 }

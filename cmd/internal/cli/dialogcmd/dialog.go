@@ -16,9 +16,11 @@ import (
 	"parley/internal/text/near"
 )
 
-// command is the group: what a handler can do on a conversation, people can do here.
-func (g commands) command() *cobra.Command {
-	changes := cmdutil.Changes
+type commands cmdutil.Deps
+
+// Command returns the command "dialog": what a handler can do on a conversation, people can do here.
+func Command(d cmdutil.Deps) *cobra.Command {
+	g, changes := commands(d), cmdutil.Changes
 	return cmdutil.Group("dialog", "Run and inspect dialogs from the command line",
 		changes(g.begin(), "from", "to", "contract", "group", "lifetime"), changes(g.send()), changes(g.receive(), "handle", "group"), changes(g.end(), "error"),
 		changes(g.timer(), "after", "cron", "time-zone"), changes(g.move(), "to-group"),

@@ -22,8 +22,11 @@ import (
 	"parley/sdk/build"
 )
 
-// command is the group.
-func (g commands) command() *cobra.Command {
+type commands cmdutil.Deps
+
+// Command returns the command "plugin".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g := commands(d)
 	return cmdutil.Group(
 		"plugin", "Create, test, build, deploy and inspect plugins",
 		g.create(), g.sdk(),
@@ -266,8 +269,3 @@ func manifestRows(m *manifest.Manifest) []any {
 	}
 	return rows
 }
-
-type commands cmdutil.Deps
-
-// Command returns the command "plugin".
-func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

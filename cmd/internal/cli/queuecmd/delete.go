@@ -17,11 +17,6 @@ import (
 	"parley/internal/text/english"
 )
 
-// purge takes the path as it stands: a queue, or a sub-queue of one.
-func (g commands) purge() *cobra.Command {
-	return PurgeCommand(cmdutil.Deps(g), "Delete the messages of a queue, or of a dead-letter queue", nil)
-}
-
 // PurgeCommand builds both purge commands. With deadLetters, an argument means its dead-letter queue.
 func PurgeCommand(d cmdutil.Deps, short string, deadLetters *cmdutil.DeadLetterFlags) *cobra.Command {
 	sure := cmdutil.Confirmation{Out: d.Out}

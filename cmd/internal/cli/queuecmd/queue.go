@@ -8,13 +8,25 @@ import (
 	"parley/cmd/internal/cli/term"
 )
 
-// command is the group "queue".
-func (g commands) command() *cobra.Command {
+type commands cmdutil.Deps
+
+// Command returns the command "queue".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g := commands(d)
 	return cmdutil.Group("queue", "Inspect and manage queues",
-		g.list(), g.show(), g.memory(),
+		g.list("queues", func(*broker.QueueInfo) bool { return true }), g.show(), g.memory(),
 		cmdutil.Changes(g.enable()), cmdutil.Changes(g.disable(), "what"),
-		cmdutil.Changes(g.purge()), cmdutil.Changes(g.remove()),
+		cmdutil.Changes(PurgeCommand(d, "Delete the messages of a queue, or of a dead-letter queue", nil)), cmdutil.Changes(g.remove()),
 	)
+}
+
+// SubscriptionCommand returns the command "subscription". A subscription is shown as the queue that it is.
+func SubscriptionCommand(d cmdutil.Deps) *cobra.Command {
+	show := commands(d).show()
+	show.Args = cmdutil.Exactly("QUEUE")
+	show.Use, show.Short = "show SUBSCRIPTION", "Show one subscription, as queue show does, with its rules"
+	return cmdutil.Group("subscription", "Inspect topic subscriptions",
+		commands(d).list("subscriptions", func(q *broker.QueueInfo) bool { return q.Subscription != nil }), show)
 }
 
 // enable turns ON what poison handling turned OFF, and what disable disabled.

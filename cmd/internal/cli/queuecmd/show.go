@@ -18,13 +18,8 @@ import (
 	"parley/internal/text/english"
 )
 
-// list joins what Redis has of each queue with what hosts say of theirs.
-func (g commands) list() *cobra.Command {
-	return g.listOf("queues", func(*broker.QueueInfo) bool { return true })
-}
-
-// listOf makes the command that lists some queues, which have that name.
-func (g commands) listOf(what string, shown func(*broker.QueueInfo) bool) *cobra.Command {
+// list makes the command that lists some queues, which it calls what.
+func (g commands) list(what string, shown func(*broker.QueueInfo) bool) *cobra.Command {
 	var unhealthy bool
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -269,4 +264,26 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 		pairs = append(pairs, "waits for "+t.Target, english.Plural(t.Waiting, "message")+", "+status+", next try "+term.Cell(t.NextTry))
 	}
 	return pairs
+}
+
+// BlockedPairs are the lines of `queue show` and `topic show` about blocked maintenance.
+func BlockedPairs(q *broker.QueueInfo) (pairs []any) {
+	for _, t := range q.Blocked {
+		pairs = append(pairs, "blocked", t.Task+", since "+term.Cell(t.Since)+": "+t.Reason)
+	}
+	return pairs
+}
+
+// rulePairs are the rules of a subscription for people; none for a queue.
+func rulePairs(q *broker.QueueInfo) (pairs []any) {
+	if q.Subscription == nil {
+		return nil
+	}
+	if len(q.Subscription.Rules) == 0 {
+		return []any{"rules", "none: it receives only unrouted messages, if the topic sends them here"}
+	}
+	for _, r := range q.Subscription.Rules {
+		pairs = append(pairs, "rule "+r.Name, r.String())
+	}
+	return append(pairs, "filter errors", term.When(q.Subscription.DropFailures, english.Plural(q.FilterErrors, "message")+", not dead-lettered"))
 }

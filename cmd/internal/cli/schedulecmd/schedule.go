@@ -13,11 +13,15 @@ import (
 	"parley/cmd/internal/cli/term"
 )
 
-func (g commands) command() *cobra.Command {
-	changes := cmdutil.Changes
+type commands cmdutil.Deps
+
+// Command returns the command "schedule".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g, changes := commands(d), cmdutil.Changes
 	return cmdutil.Group("schedule", "Set, inspect, run, pause, resume or remove schedules",
 		g.list(), g.show(), changes(g.set(), "cron", "time-zone", "queue", "overlap"), changes(g.remove()), changes(g.run()),
-		changes(g.pause("pause", true)), changes(g.pause("resume", false)),
+		changes(g.pause("pause", "Pause a schedule until it is resumed; apply does not resume it", true)),
+		changes(g.pause("resume", "Resume a paused schedule from its next run", false)),
 	)
 }
 
@@ -102,11 +106,7 @@ func (g commands) run() *cobra.Command {
 }
 
 // pause makes the commands pause and resume.
-func (g commands) pause(use string, paused bool) *cobra.Command {
-	short := "Resume a paused schedule from its next run"
-	if paused {
-		short = "Pause a schedule until it is resumed; apply does not resume it"
-	}
+func (g commands) pause(use, short string, paused bool) *cobra.Command {
 	return &cobra.Command{
 		Use:   use + " NAME",
 		Short: short,
@@ -135,8 +135,3 @@ func nextRun(s *broker.ScheduleInfo) any {
 	}
 	return term.OrNever(s.Next)
 }
-
-type commands cmdutil.Deps
-
-// Command returns the command "schedule".
-func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

@@ -7,8 +7,11 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 )
 
-// command is the group for sessions, which messages with the same session id make.
-func (g commands) command() *cobra.Command {
+type commands cmdutil.Deps
+
+// Command returns the command "session".
+func Command(d cmdutil.Deps) *cobra.Command {
+	g := commands(d)
 	return cmdutil.Group("session", "Inspect the sessions of a queue and their state", g.list(),
 		cmdutil.Group("state", "Read and write session state", g.get(), cmdutil.Changes(g.set()), cmdutil.Changes(g.clear())))
 }
@@ -79,8 +82,3 @@ func (g commands) clear() *cobra.Command {
 		}),
 	}
 }
-
-type commands cmdutil.Deps
-
-// Command returns the command "session".
-func Command(d cmdutil.Deps) *cobra.Command { return commands(d).command() }

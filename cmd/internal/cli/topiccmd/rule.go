@@ -12,11 +12,6 @@ import (
 	"parley/internal/model"
 )
 
-// rule is the group "rule".
-func (g commands) rule() *cobra.Command {
-	return cmdutil.Group("rule", "Inspect and test subscription rules", g.listRules(), g.showRule(), g.testRules())
-}
-
 func (g commands) listRules() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list SUBSCRIPTION",

@@ -11,9 +11,16 @@ import (
 	"parley/cmd/internal/cli/term"
 )
 
-// topic is the group "topic".
-func (g commands) topic() *cobra.Command {
-	return cmdutil.Group("topic", "Inspect topics", g.listTopics(), g.showTopic())
+type commands cmdutil.Deps
+
+// Commands returns the commands topic, subscription and rule.
+func Commands(d cmdutil.Deps) []*cobra.Command {
+	g := commands(d)
+	return []*cobra.Command{
+		cmdutil.Group("topic", "Inspect topics", g.listTopics(), g.showTopic()),
+		queuecmd.SubscriptionCommand(d),
+		cmdutil.Group("rule", "Inspect and test subscription rules", g.listRules(), g.showRule(), g.testRules()),
+	}
 }
 
 func (g commands) listTopics() *cobra.Command {

@@ -56,8 +56,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = api.ErrInterrupted
 	}
-	var file *fs.PathError
-	if errors.As(err, &file) && errors.Is(file, syscall.EPIPE) { // as by "| head": whoever closed our output has seen enough
+	if file, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(file, syscall.EPIPE) { // as by "| head": the reader has seen enough
 		return broker.ExitFailed
 	}
 	// An error that is not ours comes from cobra itself before any command ran:

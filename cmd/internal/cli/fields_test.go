@@ -163,7 +163,7 @@ func examplesOfHosts(at time.Time) []any {
 	}
 }
 
-func exampleInspect(i guest.Info) term.InspectJSON {
+func exampleInspect(i guest.Info) plugincmd.InspectJSON {
 	j := plugincmd.NewInspectJSON(&i)
 	j.Manifest = &manifest.Manifest{Name: "p", ABI: 1, Capabilities: []string{"state"}}
 	return j

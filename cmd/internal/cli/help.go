@@ -90,14 +90,8 @@ func wrapLines(text string, width int) string {
 		if indent == 0 || width-indent < term.LeastText {
 			indent = len(line) - len(strings.TrimLeft(line, " "))
 		}
-		for i, part := range term.WrapWords(line[indent:], width-indent) {
-			if i == 0 {
-				b.WriteString(line[:indent])
-			} else {
-				b.WriteString(strings.Repeat(" ", indent))
-			}
-			b.WriteString(part + "\n")
-		}
+		parts := term.WrapWords(line[indent:], width-indent)
+		b.WriteString(line[:indent] + strings.Join(parts, "\n"+strings.Repeat(" ", indent)) + "\n")
 	}
 	return strings.TrimSuffix(b.String(), "\n") + "\n"
 }

@@ -18,36 +18,53 @@ type Connector struct {
 	Out      *term.Console
 }
 
-// Action makes the RunE of a command that talks to the broker: it connects,
-// acts and closes.
+// Action makes the RunE of a command that needs Redis: it connects, acts and closes.
 func (c *Connector) Action(do func(cmd *cobra.Command, c *Connection, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		file, opt, err := c.optionsFor(cmd)
-		if err != nil {
-			return err
-		}
-		opt.Log = c.Out.Warn
-		link, err := c.Link(cmd.Context(), opt)
-		if err != nil {
-			return err
-		}
-		defer link.Close()
-		c.announce()
-		broker := link.Redis
-		end, err := c.traced(cmd.Context(), broker)
-		if err != nil {
-			return err
-		}
-		defer end()
-		closeHistory, err := c.openHistory(file, broker)
-		defer closeHistory()
-		if err != nil {
-			return err
-		}
-		// Whoever has the Redis credentials can change anything anyway.
-		cmd.SetContext(admin.WithPrincipal(cmd.Context(), api.Principal{Name: opt.name, Role: api.RoleManage}))
-		return do(cmd, broker, args)
+		return c.withLink(cmd, func(l *Link) error { return do(cmd, l.Redis, args) })
 	}
+}
+
+// Anywhere is Action for a command that also works with --remote.
+func (c *Connector) Anywhere(do func(cmd *cobra.Command, l *Link, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c.Settings.AllowRemote()
+		return c.withLink(cmd, func(l *Link) error { return do(cmd, l, args) })
+	}
+}
+
+func (c *Connector) withLink(cmd *cobra.Command, do func(*Link) error) error {
+	file, opt, err := c.optionsFor(cmd)
+	if err != nil {
+		return err
+	}
+	opt.Log = c.Out.Warn
+	link, err := c.Link(cmd.Context(), opt)
+	if err != nil {
+		return err
+	}
+	defer link.Close()
+	if c.Settings.namesTarget {
+		c.Announce(c.Out.Target)
+	}
+	broker := link.Redis
+	if broker == nil { // the host reads its own history, so a file only names the namespace
+		return do(link)
+	}
+
+	end, err := c.traced(cmd.Context(), broker)
+	if err != nil {
+		return err
+	}
+	defer end()
+	closeHistory, err := c.openHistory(file, broker)
+	defer closeHistory()
+	if err != nil {
+		return err
+	}
+	// Whoever has the Redis credentials can change anything anyway.
+	cmd.SetContext(admin.WithPrincipal(cmd.Context(), api.Principal{Name: opt.name, Role: api.RoleManage}))
+	return do(linkTo(broker)) // traced has replaced its client
 }
 
 // Connect opens the broker on a Redis server.
@@ -56,7 +73,12 @@ func Connect(ctx context.Context, opt ConnectOptions) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newConnection(c, opt), nil
+	closeClient := func() {
+		if err := c.Close(); err != nil {
+			slog.Debug("failed to close the broker connections", slog.Any("error", err))
+		}
+	}
+	return &Connection{Client: c, Admin: admin.New(c), Opt: opt, Close: closeClient}, nil
 }
 
 // Client returns the equivalent options of package client.
@@ -79,22 +101,9 @@ func (h warningHandler) WithAttrs([]slog.Attr) slog.Handler { return h } // the 
 
 func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
 	var args []any
-	r.Attrs(func(a slog.Attr) bool {
+	for a := range r.Attrs {
 		args = append(args, a.Key, a.Value.Any())
-		return true
-	})
+	}
 	h(r.Message, args...)
 	return nil
-}
-
-func newConnection(c *client.Client, opt ConnectOptions) *Connection {
-	return &Connection{
-		Client: c, Admin: admin.New(c),
-		Opt: opt,
-		Close: func() {
-			if err := c.Close(); err != nil {
-				slog.Debug("failed to close the broker connections", slog.Any("error", err))
-			}
-		},
-	}
 }

@@ -15,13 +15,8 @@ import (
 )
 
 // FindPlugin finds a plugin in a configuration file: the one of that name, or without one the one for a queue. A template's plugin lacks its own values.
-func (s *Settings) FindPlugin(file, name, queue string) (f *config.File, i int, err error) {
-	f, i, _, err = s.findPlugin(file, name, queue)
-	return f, i, err
-}
-
-// findPlugin also returns the template that is the origin of the plugin, if it has one.
-func (s *Settings) findPlugin(file, name, queue string) (f *config.File, i int, origin *templates.Template, err error) {
+// origin is that template, or nil.
+func (s *Settings) FindPlugin(file, name, queue string) (f *config.File, i int, origin *templates.Template, err error) {
 	if f, err = s.ReadConfig(file); err != nil {
 		return nil, 0, nil, err
 	}
@@ -46,7 +41,7 @@ func templateOf(f *config.File, plugin string) int {
 
 // PluginWithConfig returns the entry of a queue's plugin with the config values that a host gives it.
 func (s *Settings) PluginWithConfig(ctx context.Context, a *remote.UseCases, file, queue string) (*config.Plugin, error) {
-	f, i, origin, err := s.findPlugin(file, "", queue)
+	f, i, origin, err := s.FindPlugin(file, "", queue)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +56,7 @@ func (s *Settings) PluginWithConfig(ctx context.Context, a *remote.UseCases, fil
 
 // PluginWithSecrets is FindPlugin with the config values and secrets that a host gives the plugin. The console redacts the secrets.
 func (s *Settings) PluginWithSecrets(ctx context.Context, a *remote.UseCases, file, name, queue string) (f *config.File, i int, secrets map[string]string, err error) {
-	f, i, origin, err := s.findPlugin(file, name, queue)
+	f, i, origin, err := s.FindPlugin(file, name, queue)
 	if err != nil {
 		return nil, 0, nil, err
 	}

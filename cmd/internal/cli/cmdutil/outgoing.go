@@ -98,6 +98,21 @@ func (o *MessageFlags) ReadBody(cmd *cobra.Command) ([]byte, error) {
 	return ReadInput(cmd, "body", o.File)
 }
 
+// ReadTextOrFile returns the value of --WHAT, or what --WHAT-file names. It rejects both together.
+func ReadTextOrFile(cmd *cobra.Command, what string) (data []byte, isGiven bool, err error) {
+	switch text, file := cmd.Flag(what), cmd.Flag(what+"-file"); {
+	case text.Changed && file.Changed:
+		err = Usagef("both --%s and --%[1]s-file are given: give one", what)
+	case text.Changed:
+		data = []byte(text.Value.String())
+	case file.Changed:
+		data, err = ReadInput(cmd, what, file.Value.String())
+	default:
+		return nil, false, nil
+	}
+	return data, true, err
+}
+
 // ReadInput reads the file that the flag --WHAT-file names, or standard input for "-".
 func ReadInput(cmd *cobra.Command, what, file string) ([]byte, error) {
 	in := cmd.InOrStdin()

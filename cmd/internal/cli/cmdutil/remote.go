@@ -63,27 +63,6 @@ func (s *Settings) remoteOptions(f *config.File) (ConnectOptions, error) {
 	}, nil
 }
 
-// Anywhere is Action for a command that also works with --remote.
-func (c *Connector) Anywhere(do func(cmd *cobra.Command, l *Link, args []string) error) func(*cobra.Command, []string) error {
-	onRedis := c.Action(func(cmd *cobra.Command, b *Connection, args []string) error { return do(cmd, linkTo(b), args) })
-	return func(cmd *cobra.Command, args []string) error {
-		if c.Settings.AllowRemote(); !c.Settings.isRemote() {
-			return onRedis(cmd, args)
-		}
-		_, opt, err := c.optionsFor(cmd) // the host reads its own history, so a file only names the namespace
-		if err != nil {
-			return err
-		}
-		link, err := c.Link(cmd.Context(), opt)
-		if err != nil {
-			return err
-		}
-		defer link.Close()
-		c.announce()
-		return do(cmd, link, args)
-	}
-}
-
 func linkTo(b *Connection) *Link {
 	cacheDir := func() string { return deploy.CacheDir("") }
 	return &Link{Admin: remote.Local(authorized.New(b.Admin), cacheDir), Opt: b.Opt, Redis: b, Close: b.Close}

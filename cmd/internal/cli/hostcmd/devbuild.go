@@ -30,11 +30,6 @@ import (
 // containers and network drives.
 const devPoll = 100 * time.Millisecond
 
-// awaitPoll reports false when ctx ends.
-func awaitPoll(ctx context.Context) bool {
-	return sleep.For(ctx, devPoll)
-}
-
 // devSource is a folder or module that one plugin or several are made of. It outlives the servers.
 type devSource struct {
 	path    string
@@ -129,7 +124,7 @@ func (d *developer) follow(ctx context.Context, s *devSource, builders chan stru
 	if s.module.Code != nil && d.install(ctx, s, s.module) != nil {
 		s.stale = true // the build reports why
 	}
-	for polling := true; polling; polling = awaitPoll(ctx) {
+	for polling := true; polling; polling = sleep.For(ctx, devPoll) {
 		if files, others := s.files.Changed(), s.others.Changed(); files || others || s.stale {
 			builders <- struct{}{}
 			_, _ = s.files.Changed(), s.others.Changed() // both watch some files, and one may be a poll behind the other
@@ -166,8 +161,7 @@ func (d *developer) renew(ctx context.Context, s *devSource) {
 
 // textOf is an error without its code: a compiler's complaint is no matter of the broker.
 func textOf(err error) string {
-	var e *broker.Error
-	if errors.As(err, &e) && e.Text != "" {
+	if e, ok := errors.AsType[*broker.Error](err); ok && e.Text != "" {
 		return e.Text
 	}
 	return err.Error()

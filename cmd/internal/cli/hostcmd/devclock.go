@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"runtime"
+	"slices"
 	"time"
 
 	"parley/broker"
 	"parley/cmd/internal/cli/cmdutil"
+	"parley/host"
 	"parley/internal/config"
 	"parley/internal/hidden/inclient"
 	"parley/internal/model/pending"
@@ -172,10 +174,5 @@ func (d *developer) stepClock(ctx context.Context, idle *idleness, choose func([
 const waitsForBuild = "a plugin is not built"
 
 func (d *developer) isBuilding() bool {
-	for _, m := range d.server.Host().Monitors() {
-		if m.Paused {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.server.Host().Monitors(), func(m host.MonitorInfo) bool { return m.Paused })
 }

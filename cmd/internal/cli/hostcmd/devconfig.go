@@ -14,6 +14,7 @@ import (
 	"parley/cmd/internal/cli/cmdutil"
 	"parley/internal/config"
 	"parley/internal/hidden/inclient"
+	"parley/internal/system/sleep"
 )
 
 // loadConfig reads the file of -f and the .env beside it, prints the warnings that are new, and watches the files that it names.
@@ -93,7 +94,7 @@ func configFiles(f *config.File) []string {
 
 // awaitConfig returns the config once it or one of its files has changed and it is valid, or nil when ctx ends.
 func (d *developer) awaitConfig(ctx context.Context) *config.File {
-	for awaitPoll(ctx) {
+	for sleep.For(ctx, devPoll) {
 		if !d.configFiles.Changed() {
 			continue
 		}

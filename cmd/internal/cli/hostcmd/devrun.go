@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,6 +23,7 @@ import (
 	"parley/internal/config"
 	"parley/internal/runner/postgres"
 	"parley/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // developer is one run of dev. It keeps its broker, and replaces its server whenever the config changes, so that even keys that
@@ -220,14 +222,7 @@ func (d *developer) finishAttempts(ctx context.Context) {
 	for _, p := range d.file.Plugins {
 		d.activate(p.Queue, false)
 	}
-	isBusy := func() bool {
-		for _, m := range d.server.Host().Monitors() {
-			if m.Running > 0 {
-				return true
-			}
-		}
-		return false
-	}
-	for isBusy() && awaitPoll(ctx) {
+	isBusy := func(m host.MonitorInfo) bool { return m.Running > 0 }
+	for slices.ContainsFunc(d.server.Host().Monitors(), isBusy) && sleep.For(ctx, devPoll) {
 	}
 }

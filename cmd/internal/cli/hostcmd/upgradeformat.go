@@ -105,9 +105,5 @@ func (p *applying) upgrade(cmd *cobra.Command, c *cmdutil.Connection) error {
 	for _, change := range plan {
 		changes = append(changes, api.Change(change))
 	}
-	out, err := changeRows(cmd, p.Deps, c.Opt, changes, p.dryRun)
-	if err != nil {
-		return err
-	}
-	return out.End("nothing to do: the namespace has this release's storage format")
+	return p.printChanges(cmd, c.Opt, changes, "nothing to do: the namespace has this release's storage format")
 }

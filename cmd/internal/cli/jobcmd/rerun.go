@@ -19,7 +19,7 @@ import (
 
 func (g commands) rerun() *cobra.Command {
 	var opt api.RerunOptions
-	var uid, body, file string
+	var uid string
 	var dryRun bool
 	sure := cmdutil.Confirmation{Out: g.Out}
 	cmd := &cobra.Command{
@@ -31,15 +31,10 @@ The new job has the same id, type, properties and priority, and runs the current
 results of its earlier steps, and the others get new idempotency keys.
 
 It prints its plan and any risks to standard error. If there is a risk, it asks first on a terminal, and otherwise goes on.`,
-		PreRunE: func(cmd *cobra.Command, _ []string) (err error) {
-			switch {
-			case file != "" && body != "":
-				err = cmdutil.Usagef("both --body and --body-file are given: give one")
-			case file != "":
-				opt.Input = new([]byte)
-				*opt.Input, err = cmdutil.ReadInput(cmd, "body", file)
-			case body != "":
-				opt.Input = new([]byte(body))
+		PreRunE: func(cmd *cobra.Command, _ []string) error {
+			input, isGiven, err := cmdutil.ReadTextOrFile(cmd, "body")
+			if isGiven {
+				opt.Input = &input
 			}
 			return err
 		},
@@ -69,8 +64,8 @@ It prints its plan and any risks to standard error. If there is a risk, it asks 
 	f := cmd.Flags()
 	uidFlag(cmd, &uid)
 	f.StringVar(&opt.From, "from", "", "the first step to run again; NAME#2 is the second of that name, and #end keeps all")
-	f.StringVar(&body, "body", "", "a corrected input (default: the kept one)")
-	f.StringVar(&file, "body-file", "", `file with a corrected input; "-" is standard input`)
+	f.String("body", "", "a corrected input (default: the kept one)")
+	f.String("body-file", "", `file with a corrected input; "-" is standard input`)
 	f.BoolVar(&dryRun, "dry-run", false, "only show the plan")
 	f.BoolVar(&sure.Yes, "yes", false, "do not ask on a terminal")
 	return cmd

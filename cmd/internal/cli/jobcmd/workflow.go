@@ -37,7 +37,6 @@ A job that has completed or finally failed exits 3.`, func(a *remote.UseCases, c
 }
 
 func (g commands) retry() *cobra.Command {
-	var result, file string
 	var cmd *cobra.Command
 	sure := cmdutil.Confirmation{Out: g.Out}
 	cmd = g.onJob("retry", "Resubmit a failed job, or end the backoff of a retrying one", `
@@ -45,25 +44,18 @@ func (g commands) retry() *cobra.Command {
 A workflow goes on at the step where it was parked, and runs that again. If the step has run and only its result could not
 be stored (InvalidResult), give that result with --result, and the step does not run again. That result cannot be changed.
 If the step's SQL or messages were rolled back, the command names them, and asks for confirmation or takes --yes.`,
-		func(a *remote.UseCases, ctx context.Context, ref api.JobRef) (job api.Job, err error) {
-			switch flags := cmd.Flags(); {
-			case flags.Changed("result") && flags.Changed("result-file"):
-				return job, cmdutil.Usagef("both --result and --result-file are given: give one")
-			case flags.Changed("result"):
-				job, err = supplyStepResult(ctx, a, &sure, ref, []byte(result))
-			case flags.Changed("result-file"):
-				var data []byte
-				if data, err = cmdutil.ReadInput(cmd, "result", file); err == nil {
-					job, err = supplyStepResult(ctx, a, &sure, ref, data)
-				}
-			default:
-				job, err = a.RetryJob(ctx, ref)
+		func(a *remote.UseCases, ctx context.Context, ref api.JobRef) (api.Job, error) {
+			switch result, isGiven, err := cmdutil.ReadTextOrFile(cmd, "result"); {
+			case err != nil:
+				return api.Job{}, err
+			case isGiven:
+				return supplyStepResult(ctx, a, &sure, ref, result)
 			}
-			return job, err
+			return a.RetryJob(ctx, ref)
 		})
 	cmd.Flags().BoolVar(&sure.Yes, "yes", false, "with a result: go on without the SQL and messages that the step has rolled back")
-	cmd.Flags().StringVar(&result, "result", "", "the result of the step that has run, as JSON")
-	cmd.Flags().StringVar(&file, "result-file", "", `file with that result; "-" is standard input`)
+	cmd.Flags().String("result", "", "the result of the step that has run, as JSON")
+	cmd.Flags().String("result-file", "", `file with that result; "-" is standard input`)
 	return cmd
 }
 

@@ -36,9 +36,7 @@ the queue.`,
 			}
 			return r.check()
 		},
-		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
-			return r.run(cmd, c)
-		}),
+		RunE: g.Conn.Anywhere(r.run),
 	}
 	f := cmd.Flags()
 	f.StringVar(&r.mode, "mode", modePeekLock, "peek-lock or receive-and-delete")
@@ -59,7 +57,6 @@ const (
 	modeDelete       = "receive-and-delete"
 	settleComplete   = "complete"
 	settleAbandon    = "abandon"
-	settleDefer      = "defer"
 	settleDeadLetter = "dead-letter"
 	settleNone       = "none"
 	settleRenew      = "renew"
@@ -73,13 +70,14 @@ type receiver struct {
 	max        int
 	wait       time.Duration
 	seqs       []string
-	numbers    []int64 // of deferred messages; nil: any that wait
-	session    string  // "": any
-	next       bool    // any, but one
+	numbers    []int64        // of deferred messages; nil: any that wait
+	session    string         // "": any
+	next       bool           // any, but one
+	checked    api.Settlement // set by check; zero with --settle none
 }
 
 // check refuses what cannot be done before anything is taken.
-func (r *receiver) check() error {
+func (r *receiver) check() (err error) {
 	if err := cmdutil.Positive("--max", r.max); err != nil {
 		return err
 	}
@@ -87,7 +85,6 @@ func (r *receiver) check() error {
 		return cmdutil.Usagef("--session, --next-session and --seq are mutually exclusive: give one")
 	}
 	if len(r.seqs) > 0 {
-		var err error
 		if r.numbers, err = cmdutil.ParseSequences(r.seqs); err != nil {
 			return err
 		}
@@ -107,20 +104,14 @@ func (r *receiver) check() error {
 		}
 		return nil
 	}
-	_, err := r.settlement(r.path)
+	r.checked, err = r.settlement(r.path)
 	return err
 }
 
-func (r *receiver) run(cmd *cobra.Command, c *cmdutil.Link) (err error) {
-	var s api.Settlement
-	if r.verb != settleNone {
-		if s, err = r.settlement(r.path); err != nil {
-			return err
-		}
-	}
+func (r *receiver) run(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 	if err := cmdutil.ExpectMessageIDs(cmd, r.numbers...); err != nil {
 		return err
 	}
 	req := api.ReceiveRequest{Path: r.path, Max: r.max, Wait: r.wait, Session: r.session, NextSession: r.next, SequenceNumbers: r.numbers}
-	return cmdutil.PrintAndSettle(r.out, cmd, c, req, s)
+	return cmdutil.PrintAndSettle(r.out, cmd, c, req, r.checked)
 }

@@ -14,7 +14,8 @@ import (
 // lock token alone.
 func (g commands) settle() *cobra.Command {
 	var how settling
-	var job jobReport
+	var s api.Settlement
+	var progress string
 	cmd := &cobra.Command{
 		Use:   "settle PATH TOKEN complete|abandon|postpone|defer|dead-letter|renew",
 		Short: "Settle a message that receive --settle none left locked, or renew its lock",
@@ -23,30 +24,30 @@ func (g commands) settle() *cobra.Command {
 On a job queue, complete takes a result and renew takes progress. Both exit 3 with JobCancelled once the job is
 cancelled. After such a renew, stop working on the job and abandon its message.`,
 		PreRunE: func(cmd *cobra.Command, args []string) error {
-			if err := job.read(cmd, args[2]); err != nil {
+			how.verb = args[2]
+			switch isGiven := cmd.Flags().Changed; {
+			case isGiven("progress") && how.verb != settleRenew:
+				return cmdutil.Usagef("--progress is only valid with renew")
+			case (isGiven("result") || isGiven("result-file")) && how.verb != settleComplete:
+				return cmdutil.Usagef("--result and --result-file are only valid with complete")
+			}
+			result, _, err := cmdutil.ReadTextOrFile(cmd, "result")
+			if err != nil || how.verb == settleRenew {
 				return err
 			}
-			if args[2] == settleRenew {
-				return nil
-			}
-			how.verb = args[2]
-			_, err := how.settlement(args[0])
+			s, err = how.settlement(args[0])
+			s.Result = result
 			return err
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, args []string) error {
-			path, token, verb := args[0], args[1], args[2]
-			if verb == settleRenew {
-				renewed, err := job.renew(cmd, c, path, token)
+			path, token := args[0], args[1]
+			if how.verb == settleRenew {
+				renewed, err := renew(cmd, c, path, token, progress)
 				if err != nil {
 					return err
 				}
 				return g.Out.Object(cmd, renewed, "outcome", renewed.Outcome, "locked until", renewed.LockedUntil)
 			}
-			s, err := how.settlement(path)
-			if err != nil {
-				return err
-			}
-			s.Result = job.result
 			settled, err := c.Admin.Settle(cmd.Context(), api.SettleRequest{Path: path, LockToken: token, Settlement: s})
 			if err != nil {
 				return err
@@ -55,8 +56,18 @@ cancelled. After such a renew, stop working on the job and abandon its message.`
 		}),
 	}
 	how.flags(cmd)
-	job.flags(cmd)
+	f := cmd.Flags()
+	f.String("result", "", "with complete, the job's result")
+	f.String("result-file", "", `with complete, a file with the job's result; "-" is standard input`)
+	f.StringVar(&progress, "progress", "", "with renew, the job's progress, at most 1 KiB")
 	return cmd
+}
+
+func renew(cmd *cobra.Command, c *cmdutil.Link, path, token, progress string) (api.Settled, error) {
+	if cmd.Flags().Changed("progress") {
+		return c.Admin.RenewWithProgress(cmd.Context(), path, token, []byte(progress))
+	}
+	return c.Admin.Renew(cmd.Context(), path, token)
 }
 
 // settling is how messages are settled, as the flags of receive and settle say.

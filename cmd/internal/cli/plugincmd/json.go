@@ -1,10 +1,11 @@
 package plugincmd
 
 import (
-	"parley/cmd/internal/cli/term"
+	"parley/api"
 	"parley/host/guest"
 	"parley/internal/plugin/cases"
 	"parley/internal/plugin/deploy"
+	"parley/internal/plugin/manifest"
 )
 
 // CaseJSON is one line of plugin test.
@@ -67,14 +68,47 @@ type BuiltJSON struct {
 	Bytes  int    `json:"bytes"`
 }
 
+// InspectJSON is plugin inspect.
+type InspectJSON struct {
+	SHA256  string           `json:"sha256"`
+	Bytes   int              `json:"bytes"`
+	Kind    string           `json:"kind"` // handler or command
+	Memory  MemoryJSON       `json:"memory"`
+	Imports []ImportJSON     `json:"imports"`
+	Exports []ExportJSON     `json:"exports"`
+	Limits  api.PluginLimits `json:"limits"`
+	Needs   []string         `json:"needs_capabilities"`
+
+	Manifest *manifest.Manifest `json:"manifest"` // null for a module without one
+}
+
+// MemoryJSON is the initial and the maximum size of a module's memory.
+type MemoryJSON struct {
+	MinBytes int64 `json:"min_bytes"`
+	MaxBytes int64 `json:"max_bytes"`
+}
+
+// ImportJSON is one import of a module.
+type ImportJSON struct {
+	Module string `json:"module"`
+	Name   string `json:"name"`
+	Kind   string `json:"kind"`
+}
+
+// ExportJSON is one export of a module.
+type ExportJSON struct {
+	Name string `json:"name"`
+	Kind string `json:"kind"`
+}
+
 const wasmPage = 64 << 10
 
 // NewInspectJSON counts memory in bytes, where WebAssembly counts pages.
-func NewInspectJSON(i *guest.Info) term.InspectJSON {
-	j := term.InspectJSON{
+func NewInspectJSON(i *guest.Info) InspectJSON {
+	j := InspectJSON{
 		SHA256: i.Digest, Bytes: i.Size, Kind: "handler",
-		Memory:  term.MemoryJSON{MinBytes: int64(i.Memory.Min) * wasmPage, MaxBytes: int64(i.Memory.Max) * wasmPage},
-		Imports: []term.ImportJSON{}, Exports: []term.ExportJSON{}, Needs: []string{},
+		Memory:  MemoryJSON{MinBytes: int64(i.Memory.Min) * wasmPage, MaxBytes: int64(i.Memory.Max) * wasmPage},
+		Imports: []ImportJSON{}, Exports: []ExportJSON{}, Needs: []string{},
 		Limits: deploy.Limits(i),
 	}
 	for _, c := range i.Needs {
@@ -84,10 +118,10 @@ func NewInspectJSON(i *guest.Info) term.InspectJSON {
 		j.Kind = "command"
 	}
 	for _, f := range i.Imports {
-		j.Imports = append(j.Imports, term.ImportJSON{Module: f.Module, Name: f.Name, Kind: f.Kind.String()})
+		j.Imports = append(j.Imports, ImportJSON{Module: f.Module, Name: f.Name, Kind: f.Kind.String()})
 	}
 	for _, f := range i.Exports {
-		j.Exports = append(j.Exports, term.ExportJSON{Name: f.Name, Kind: f.Kind.String()})
+		j.Exports = append(j.Exports, ExportJSON{Name: f.Name, Kind: f.Kind.String()})
 	}
 	return j
 }

@@ -19,7 +19,6 @@ import (
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/manifest"
 	"parley/internal/plugin/pluginbuild"
-	"parley/sdk/build"
 )
 
 type commands cmdutil.Deps
@@ -83,8 +82,8 @@ and 1 GiB for each of Node's heaps or 4 GiB for each of Go's processes.`,
 			if err != nil {
 				return fmt.Errorf("%s is not written, since the module is not a valid plugin: %w", out, err)
 			}
-			if err := build.Replace(out, code); err != nil {
-				return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
+			if err := replaceFile(out, code); err != nil {
+				return err
 			}
 			return g.Out.Object(cmd, BuiltJSON{out, info.Digest, info.Size}, "module", out, "sha256", info.Digest, "bytes", info.Size)
 		},
@@ -198,8 +197,8 @@ func inspectLimits(memory, limit string) (guest.Limits, error) {
 
 // nameFile puts the name of a module in front of why it is refused.
 func nameFile(file string, err error) error {
-	var e *broker.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*broker.Error](err)
+	if !ok {
 		return fmt.Errorf("%s: %w", file, err)
 	}
 	c := *e

@@ -60,9 +60,9 @@ func (g commands) pluginOf(ctx context.Context, source string) (deploy.Module, g
 	return m, info, nil
 }
 
-// asUsage is an error with a code: its own, or that of a refused value.
+// asUsage is an error with a code: its own, or that of a refused value. nil stays nil.
 func asUsage(err error) error {
-	if cmdutil.IsParleyError(err) {
+	if err == nil || cmdutil.IsParleyError(err) {
 		return err
 	}
 	return cmdutil.Usagef("%v", err)

@@ -23,7 +23,6 @@ import (
 
 // replay is what plugin replay was asked for.
 type replay struct {
-	out      *term.Console
 	settings *cmdutil.Settings
 	file     string // module or folder
 	path     string // of the dead letter
@@ -41,7 +40,7 @@ type replay struct {
 
 // replay runs a dead letter where nobody sees it.
 func (g commands) replay() *cobra.Command {
-	r := replay{out: g.Out, settings: g.Settings}
+	r := replay{settings: g.Settings}
 	cmd := &cobra.Command{
 		Use:   "replay [PLUGIN] (--deadletter PATH SEQ | --job QUEUE ID) [--digest VERSION] [--file DIR|FILE.wasm] [--config FILE] [--live | --commit]",
 		Short: "Replay a dead letter or a finished job against a plugin version",
@@ -206,10 +205,7 @@ func (r *replay) module(cmd *cobra.Command, c *cmdutil.Connection, name, source 
 		return deploy.Module{Code: stored.Code, From: stored.Source, Signatures: stored.Signatures}, err
 	}
 	found, err := deploy.Load(cmd.Context(), r.settings.Registries, source)
-	if err != nil {
-		return found, asUsage(err)
-	}
-	return found, nil
+	return found, asUsage(err)
 }
 
 // openDatabase returns the plugin's database, or nil if it has none.

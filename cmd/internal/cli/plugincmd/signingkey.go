@@ -45,7 +45,7 @@ func (g commands) signingKeys(file, name, url string) ([]string, error) {
 	if file == "" {
 		return nil, cmdutil.Usagef("-f CONFIG is missing")
 	}
-	f, i, err := g.Settings.FindPlugin(file, name, "")
+	f, i, _, err := g.Settings.FindPlugin(file, name, "")
 	if err != nil {
 		return nil, err
 	}

@@ -58,10 +58,7 @@ plugin-tests. They start with the config that the nearest parley.yaml gives this
 }
 
 func (t *pluginTest) run(cmd *cobra.Command, source string) error {
-	where := t.where
-	if where == "" {
-		where = casesOf(source)
-	}
+	where := cmp.Or(t.where, casesOf(source))
 	files, err := cases.Find(where)
 	if err != nil {
 		return err

@@ -2,6 +2,8 @@ package term
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"parley/broker"
@@ -30,7 +32,7 @@ func propertyPairs(m *broker.Message) (pairs []any) {
 			pairs = append(pairs, spaced(name), QuoteIfHidden(v))
 		}
 	}
-	for _, k := range sortedKeys(m.Properties) {
+	for _, k := range slices.Sorted(maps.Keys(m.Properties)) {
 		v := QuoteIfHidden(m.Properties[k])
 		if t := m.PropertyTypes[k]; t != broker.PropertyText {
 			v += " (" + t.String() + ")"

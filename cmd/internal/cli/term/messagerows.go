@@ -1,6 +1,7 @@
 package term
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -51,12 +52,10 @@ func (p *messagePrinter) Message(j api.Message) {
 		p.block(m)
 		return
 	}
-	cells := []any{m.SequenceNumber, string(m.Status), ShortType(m.Type), groupOf(m), j.DeliveryCount, m.EnqueuedAt, WaitsFor(m), ByValidation(m)}
+	group := cmp.Or(m.SessionID, m.Conversation)
+	cells := []any{m.SequenceNumber, string(m.Status), ShortType(m.Type), group, j.DeliveryCount, m.EnqueuedAt, WaitsFor(m), ByValidation(m)}
 	if p.dead {
-		dead := broker.DeadLetter{}
-		if m.Dead != nil {
-			dead = *m.Dead
-		}
+		dead := cmp.Or(m.Dead, &broker.DeadLetter{})
 		cells = []any{m.SequenceNumber, dead.Reason, Preview([]byte(dead.Description)), dead.Source, j.DeliveryCount, dead.At, Preview([]byte(firstLine(dead.LastError))), m.Body}
 	}
 	if p.brief {
@@ -103,14 +102,6 @@ func writeMessage(w io.Writer, m *broker.Message, status bool) error {
 		return err
 	}
 	return writeBody(w, m.Body)
-}
-
-// groupOf is what a message is ordered by: its session or its conversation.
-func groupOf(m *broker.Message) string {
-	if m.SessionID != "" {
-		return m.SessionID
-	}
-	return m.Conversation
 }
 
 // ShortType leaves the namespace of the three system types out, which would

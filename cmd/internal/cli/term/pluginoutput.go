@@ -3,6 +3,7 @@ package term
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"parley/api"
@@ -28,8 +29,7 @@ func WriteLogLine(w io.Writer, l *api.PluginLogLine) error {
 
 // WriteLastOutput prints the output and stack trace of the last of these failures that has any.
 func WriteLastOutput(w io.Writer, failures []api.PluginFailure) error {
-	for i := len(failures) - 1; i >= 0; i-- {
-		f := &failures[i]
+	for _, f := range slices.Backward(failures) {
 		if len(f.Output) == 0 && f.Stack == "" {
 			continue
 		}

@@ -1,6 +1,7 @@
 package term
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -261,9 +262,7 @@ func (t *table) line(b *strings.Builder, row []tableCell, color string) {
 
 // paint colours a head, or a cell that somebody should see.
 func (t *table) paint(text, color string) string {
-	if color == "" {
-		color = colors[text]
-	}
+	color = cmp.Or(color, colors[text])
 	if !t.screen.color || color == "" {
 		return text
 	}

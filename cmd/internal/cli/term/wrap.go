@@ -15,8 +15,8 @@ func wrapCell(text string, width, most int) []string {
 		return []string{text}
 	}
 	if most > 1 && !strings.Contains(text, " ") {
-		tail := head(reverse(text), (width-1)/2)
-		return []string{head(text, width-1-uniseg.StringWidth(tail)) + ellipsis + reverse(tail)}
+		tail := head(uniseg.ReverseString(text), (width-1)/2)
+		return []string{head(text, width-1-uniseg.StringWidth(tail)) + ellipsis + uniseg.ReverseString(tail)}
 	}
 	var folded []string
 	for text != "" {
@@ -69,6 +69,3 @@ func head(text string, width int) string {
 	}
 	return text[:taken]
 }
-
-// reverse turns text around, character by character as people count them.
-func reverse(text string) string { return uniseg.ReverseString(text) }

@@ -78,16 +78,13 @@ func (c *checker) api() {
 	if (a.TLSCert == "") != (a.TLSKey == "") {
 		c.bad("tls_cert and tls_key go together: name both files, or neither", "host", "api")
 	}
-	if a.MaxBody != nil && (*a.MaxBody < 1<<10 || *a.MaxBody > maxAPIBody) {
-		c.bad(fmt.Sprintf("max_body must be 1KiB to %v", Size(maxAPIBody)), "host", "api", "max_body")
-	}
+	c.refuse(inRange(a.MaxBody, 1<<10, maxAPIBody, fmt.Sprintf("max_body must be 1KiB to %v", Size(maxAPIBody))), "host", "api", "max_body")
 	c.consolePath()
 	c.consoleOIDC()
 	c.atLeast(a.MaxRequests, 1, "host", "api", "max_requests")
 	c.atLeast(a.MaxStreams, 1, "host", "api", "max_streams")
-	if w := a.IdempotencyWindow; w != nil && (time.Duration(*w) < time.Second || time.Duration(*w) > model.MaxIdempotencyWindow) {
-		c.bad("idempotency_window must be 1s to 7d", "host", "api", "idempotency_window")
-	}
+	c.refuse(inRange(a.IdempotencyWindow, second, Duration(model.MaxIdempotencyWindow), "idempotency_window must be 1s to 7d"),
+		"host", "api", "idempotency_window")
 }
 
 var (
@@ -96,13 +93,12 @@ var (
 )
 
 func (c *checker) webhooks() {
-	seen := map[string]bool{}
 	for i := range c.f.Webhooks {
 		w := &c.f.Webhooks[i]
 		if !webhookName.MatchString(w.Name) {
 			c.bad("a webhook needs a name of 1 to 64 letters, digits or . _ -, which becomes its path /hooks/NAME", "webhooks", i, "name")
 		}
-		c.unique("webhooks", i, w.Name, seen)
+		c.unique("webhooks", i, w.Name)
 		if w.Provider == "" {
 			c.bad("webhook: provider is missing; use github, stripe, standard-webhooks or hmac", "webhooks", i)
 		}
@@ -110,7 +106,7 @@ func (c *checker) webhooks() {
 		if w.Secret == nil {
 			c.bad("webhook: secret is missing; write env:VARIABLE or file:PATH", "webhooks", i)
 		}
-		c.queueName("webhooks", i, "queue", w.Queue)
+		c.name("webhooks", i, "queue", w.Queue, model.CheckQueueName)
 		c.oneOf(w.Deduplicate, []string{"id", "body", "off"}, "webhooks", i, "deduplicate")
 		c.webhookProvider(i, w)
 		if w.Status != nil {
@@ -203,11 +199,9 @@ func (c *checker) webhookSignal(i int, w *Webhook) {
 	if !isJSONPath(s.Job) {
 		c.bad("signal.job says where the body has the job's id: write keys and indexes joined by dots, such as data.items.0.order", "webhooks", i, "signal", "job")
 	}
-	if s.Wait != nil && (time.Duration(*s.Wait) < time.Second || time.Duration(*s.Wait) > maxSignalWait) {
-		c.bad("signal.wait must be 1s to 7d", "webhooks", i, "signal", "wait")
-	}
+	c.refuse(inRange(s.Wait, second, Duration(maxSignalWait), "signal.wait must be 1s to 7d"), "webhooks", i, "signal", "wait")
 	lacksJobs := slices.ContainsFunc(c.f.Queues, func(q Queue) bool { return q.Name == w.Queue && !q.settings(false).Jobs.On() })
-	if lacksJobs || slices.ContainsFunc(c.f.Topics, func(t Topic) bool { return t.Name == w.Queue }) {
+	if lacksJobs || c.f.isTopic(w.Queue) {
 		c.bad(fmt.Sprintf("a webhook with signal needs a queue with the setting jobs: {}, which %q is not", w.Queue), "webhooks", i, "queue")
 	}
 }
@@ -235,13 +229,10 @@ func (c *checker) keepHeaders(i int, names []string) {
 
 // webhookProvider checks the keys that apply to some providers only.
 func (c *checker) webhookProvider(i int, w *Webhook) {
-	switch {
-	case w.Tolerance == nil:
-	case w.Provider == "github" || w.Provider == "hmac":
+	if w.Tolerance != nil && (w.Provider == "github" || w.Provider == "hmac") {
 		c.bad("tolerance does not apply to "+w.Provider+", which signs no timestamp; use deduplicate: body to limit replays", "webhooks", i, "tolerance")
-	case time.Duration(*w.Tolerance) < time.Second || time.Duration(*w.Tolerance) > 24*time.Hour:
-		c.bad("tolerance must be 1s to 24h", "webhooks", i, "tolerance")
 	}
+	c.refuse(inRange(w.Tolerance, second, Duration(24*time.Hour), "tolerance must be 1s to 24h"), "webhooks", i, "tolerance")
 	for _, key := range [][2]string{{"signature_header", w.SignatureHeader}, {"algorithm", w.Algorithm}, {"id_header", w.IDHeader}, {"event_header", w.EventHeader}} {
 		if key[1] != "" && w.Provider != "hmac" {
 			c.bad(key[0]+" applies only to the provider hmac; remove it", "webhooks", i, key[0])

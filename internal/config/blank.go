@@ -57,7 +57,7 @@ func (f *File) CheckPrune(known *broker.Definitions, preview func() ([]api.Chang
 		path := f.listOf(removed, isTopic[removed.Name])
 		switch list := f.node(path); {
 		case list != nil && unaliased(list).Tag == "!!null":
-			return refuse(f.name, f.line(path...), "%s is blank, so a prune would remove %s; restore the list, or write %[1]s: [] if that is intended", path[len(path)-1], removed)
+			return refuse(f.name, f.Line(path...), "%s is blank, so a prune would remove %s; restore the list, or write %[1]s: [] if that is intended", path[len(path)-1], removed)
 		case list == nil && entities == 0 && f.Queues == nil:
 			return broker.ErrInvalid.With(teardown, f.name, removed)
 		}

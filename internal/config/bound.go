@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"parley/broker"
+	"parley/internal/text/usertext"
 )
 
 // Limits on a config file, far above any real one. Without them, nested aliases could expand without bound.
@@ -43,10 +44,18 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	return data.Bytes(), nil
 }
 
+// ReadText is ReadFile for text that an editor or a shell has saved.
+func ReadText(path string, limit int) ([]byte, error) {
+	data, err := ReadFile(path, limit)
+	if err != nil {
+		return nil, err
+	}
+	return usertext.Decode(data)
+}
+
 // bare strips the file name from err, since the caller adds it.
 func bare(err error) error {
-	var pe *os.PathError
-	if errors.As(err, &pe) {
+	if pe, ok := errors.AsType[*os.PathError](err); ok {
 		return pe.Err
 	}
 	return err
@@ -108,9 +117,7 @@ func (e *extent) count(n *yaml.Node, depth int) (int, error) {
 	if depth > MaxDepth {
 		return 0, refuse(e.name, n.Line, deep, MaxDepth)
 	}
-	if n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
+	n = unaliased(n)
 	switch known := e.size[n]; {
 	case known < 0:
 		return 0, refuse(e.name, n.Line, "the alias *%s refers to itself; write the value out", n.Anchor)

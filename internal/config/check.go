@@ -18,9 +18,12 @@ import (
 
 // checker validates a File. It keeps only the first error, which is the first line to fix.
 type checker struct {
-	f   *File
-	err error
+	f    *File
+	err  error
+	seen map[[2]string]bool // the names of entries, each with its list
 }
+
+func newChecker(f *File) *checker { return &checker{f: f, seen: map[[2]string]bool{}} }
 
 // bad records an error at path, unless there already is one.
 func (c *checker) bad(text string, path ...any) { c.refuse(errors.New(text), path...) }
@@ -32,27 +35,18 @@ func (c *checker) refuse(err error, path ...any) {
 	}
 }
 
-// queueName, serviceName and otherName reject a missing or illegal name of an entry.
-func (c *checker) queueName(list string, i int, key, value string) {
-	c.name(list, i, key, value, model.CheckQueueName)
+// entryName rejects a missing, illegal or repeated name of entry i of a list.
+func (c *checker) entryName(list string, i int, name string, check func(string) error) {
+	c.name(list, i, "name", name, check)
+	c.unique(list, i, name)
 }
 
-// entityName rejects what is neither the name of a queue nor the path of a subscription.
-func (c *checker) entityName(list string, i int, key, value string) {
-	c.name(list, i, key, value, model.CheckEntityName)
+// typeName is entryName for a list whose names follow the rules of message types.
+func (c *checker) typeName(list string, i int, name string) {
+	c.entryName(list, i, name, func(name string) error { return model.CheckTypeName(one(list), name) })
 }
 
-// serviceName checks a name that dialogs are addressed to.
-func (c *checker) serviceName(list string, i int, key, value string) {
-	c.name(list, i, key, value, model.CheckServiceName)
-}
-
-// otherName checks the name of anything but a service.
-func (c *checker) otherName(list string, i int, key, value string) {
-	c.name(list, i, key, value, func(name string) error { return model.CheckTypeName(one(list), name) })
-}
-
-// name rejects an entry without a name, and one that check rejects.
+// name rejects a name under key that is missing, or that check rejects.
 func (c *checker) name(list string, i int, key, value string, check func(string) error) {
 	if value == "" {
 		c.bad(fmt.Sprintf("%s: %s is missing", one(list), key), list, i)
@@ -62,11 +56,11 @@ func (c *checker) name(list string, i int, key, value string, check func(string)
 }
 
 // unique rejects a name that the list had before.
-func (c *checker) unique(list string, i int, name string, seen map[string]bool) {
-	if seen[name] {
+func (c *checker) unique(list string, i int, name string) {
+	if c.seen[[2]string{list, name}] {
 		c.bad(fmt.Sprintf("%s %q is defined twice", one(list), name), list, i, "name")
 	}
-	seen[name] = true
+	c.seen[[2]string{list, name}] = true
 }
 
 // oneOf rejects value unless it is one of allowed; "" stands for a key that is not stated.
@@ -88,6 +82,19 @@ func (c *checker) between(v *int, least, most int, path ...any) {
 	}
 }
 
+// inRange returns an error with that text for a stated size or duration outside of least to most.
+func inRange[T Size | Duration](v *T, least, most T, text string) error {
+	if v != nil && (*v < least || *v > most) {
+		return errors.New(text)
+	}
+	return nil
+}
+
+// notBelow is inRange without an upper bound.
+func notBelow[T Size | Duration](v *T, least T, text string) error {
+	return inRange(v, least, math.MaxInt64, text)
+}
+
 // address rejects an invalid listen address. "" passes.
 func (c *checker) address(v string, path ...any) {
 	if v == "" {
@@ -100,7 +107,7 @@ func (c *checker) address(v string, path ...any) {
 
 // check makes every check that needs no broker.
 func (f *File) check() error {
-	c := &checker{f: f}
+	c := newChecker(f)
 	if f.Namespace != "" {
 		c.refuse(model.CheckNamespace(f.Namespace), "namespace")
 	}
@@ -130,12 +137,9 @@ func (f *File) check() error {
 	return c.err
 }
 
-// messageTypes checks the list message_types.
 func (c *checker) messageTypes() {
-	seen := map[string]bool{}
 	for i, m := range c.f.MessageTypes {
-		c.otherName("message_types", i, "name", m.Name)
-		c.unique("message_types", i, m.Name, seen)
+		c.typeName("message_types", i, m.Name)
 		c.oneOf(m.Validation, []string{"none", "empty", "well_formed_xml", "valid_xml", "well_formed_json", "json_schema"},
 			"message_types", i, "validation")
 		needs := m.Validation == "valid_xml" || m.Validation == "json_schema"
@@ -148,12 +152,9 @@ func (c *checker) messageTypes() {
 	}
 }
 
-// contracts checks the list contracts.
 func (c *checker) contracts() {
-	seen := map[string]bool{}
 	for i, k := range c.f.Contracts {
-		c.otherName("contracts", i, "name", k.Name)
-		c.unique("contracts", i, k.Name, seen)
+		c.typeName("contracts", i, k.Name)
 		usable := false
 		for _, t := range slices.Sorted(maps.Keys(k.Messages)) {
 			c.refuse(model.CheckTypeName("message type", t), "contracts", i, "messages", t)
@@ -170,36 +171,28 @@ func (c *checker) contracts() {
 	}
 }
 
-// services checks the list services.
 func (c *checker) services() {
-	seen := map[string]bool{}
 	for i, s := range c.f.Services {
-		c.serviceName("services", i, "name", s.Name)
-		c.unique("services", i, s.Name, seen)
-		c.queueName("services", i, "queue", s.Queue)
+		c.entryName("services", i, s.Name, model.CheckServiceName)
+		c.name("services", i, "queue", s.Queue, model.CheckQueueName)
 	}
 }
 
-// priorities checks the list priorities.
 func (c *checker) priorities() {
-	seen := map[string]bool{}
 	for i, p := range c.f.Priorities {
-		c.otherName("priorities", i, "name", p.Name)
-		c.unique("priorities", i, p.Name, seen)
+		c.typeName("priorities", i, p.Name)
 		if p.Level == 0 {
 			c.bad("priority: level is missing, or 0: a number from 1 (low) to 10 (high)", "priorities", i, "level")
 		}
-		if p.Level < 1 || p.Level > 10 {
-			c.bad(fmt.Sprintf("level must be a number from 1 to 10, got %d", p.Level), "priorities", i, "level")
-		}
+		c.between(&p.Level, 1, 10, "priorities", i, "level")
 	}
 }
 
 // later runs the checks that depend on other parts of the file.
 func (c *checker) later() {
 	for i, n := range c.f.Notify {
-		c.entityName("event_notifications", i, "queue", n.Queue)
-		c.serviceName("event_notifications", i, "to", n.To)
+		c.name("event_notifications", i, "queue", n.Queue, model.CheckEntityName)
+		c.name("event_notifications", i, "to", n.To, model.CheckServiceName)
 		if n.Event == "" {
 			c.bad("event notification: event is missing", "event_notifications", i)
 		}
@@ -210,10 +203,8 @@ func (c *checker) later() {
 			}
 		}
 	}
-	seen := map[string]bool{}
 	for i, s := range c.f.Schedules {
-		c.otherName("schedules", i, "name", s.Name)
-		c.unique("schedules", i, s.Name, seen)
+		c.typeName("schedules", i, s.Name)
 		c.scheduleTarget(i, s)
 		c.refuse(model.CheckPlainType(s.Type), "schedules", i, "type")
 		c.cron(i, s)
@@ -227,13 +218,13 @@ func (c *checker) scheduleTarget(i int, s Schedule) {
 	case s.Queue == "" && s.To == "":
 		c.bad("schedule: to is missing: name a service in to, or a queue in queue", "schedules", i)
 	case s.Queue == "":
-		c.serviceName("schedules", i, "to", s.To)
+		c.name("schedules", i, "to", s.To, model.CheckServiceName)
 	case s.To != "":
 		c.bad("a schedule sends either to a service (to) or to a queue (queue); remove one", "schedules", i, "queue")
 	case slices.ContainsFunc(c.f.Queues, func(q Queue) bool { return q.Name == s.Queue && bool(orZero(q.RequiresSession)) }):
 		c.bad(fmt.Sprintf("queue %q has requires_session, and a schedule's message has no session; name another queue", s.Queue), "schedules", i, "queue")
 	default:
-		c.queueName("schedules", i, "queue", s.Queue)
+		c.name("schedules", i, "queue", s.Queue, model.CheckQueueName)
 	}
 	if len(s.Body) > model.MaxScheduleBody {
 		c.bad(fmt.Sprintf("body has %d bytes, and the limit is %d; send a reference to the data", len(s.Body), model.MaxScheduleBody), "schedules", i, "body")
@@ -243,9 +234,8 @@ func (c *checker) scheduleTarget(i int, s Schedule) {
 // overlap checks what the file alone shows. The apply checks queues that another file defines.
 func (c *checker) overlap(i int, s Schedule) {
 	c.oneOf(s.Overlap, []string{broker.OverlapAllow, broker.OverlapSkip}, "schedules", i, "overlap")
-	isTopic := slices.ContainsFunc(c.f.Topics, func(t Topic) bool { return t.Name == s.Queue })
 	forwards := slices.ContainsFunc(c.f.Queues, func(q Queue) bool { return q.Name == s.Queue && q.ForwardTo != "" })
-	if s.Overlap == broker.OverlapSkip && (s.To != "" || isTopic || forwards) {
+	if s.Overlap == broker.OverlapSkip && (s.To != "" || c.f.isTopic(s.Queue) || forwards) {
 		c.bad("overlap: skip needs a queue that keeps each run until it is finished, so no service, topic or forward_to; name such a queue, or remove overlap",
 			"schedules", i, "overlap")
 	}
@@ -268,15 +258,8 @@ func (c *checker) cron(i int, s Schedule) {
 
 // one returns the singular of a list's name.
 func one(list string) string {
-	switch list {
-	case "priorities":
+	if list == "priorities" {
 		return "priority"
-	case "event_notifications":
-		return "event notification"
-	case templatesKey:
-		return "plugin template"
-	case "message_types":
-		return "message type"
 	}
-	return strings.TrimSuffix(list, "s")
+	return strings.ReplaceAll(strings.TrimSuffix(list, "s"), "_", " ")
 }

@@ -14,16 +14,13 @@ import (
 
 // Bounds of a queue's lock duration: the documented maximum (EN-4) and Parley's minimum.
 const (
-	leastLock    = time.Second
-	greatestLock = 5 * time.Minute
+	leastLock    = second
+	greatestLock = Duration(5 * time.Minute)
 )
 
-// queues checks the list queues.
 func (c *checker) queues() {
-	seen := map[string]bool{}
 	for i, q := range c.f.Queues {
-		c.queueName("queues", i, "name", q.Name)
-		c.unique("queues", i, q.Name, seen)
+		c.entryName("queues", i, q.Name, model.CheckQueueName)
 		settings := q.settings(false)
 		c.settings(&q, &settings, "queues", i)
 	}
@@ -38,8 +35,8 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 	c.oneOf(q.Status, []string{"active", "disabled", "send_disabled", "receive_disabled"}, to("status")...)
 	c.oneOf(q.OnDeadLetter, []string{"continue", "park", "end"}, to("on_dead_letter")...)
 	c.oneOf(q.OnFullTarget, []string{"dead_letter", "wait"}, to("on_full_target")...)
-	if d := q.LockDuration; d != nil && (time.Duration(*d) < leastLock || time.Duration(*d) > greatestLock) {
-		c.bad(fmt.Sprintf("lock_duration must be %s to %s, got %s", spanText(leastLock), spanText(greatestLock), spanText(time.Duration(*d))), to("lock_duration")...)
+	if d := q.LockDuration; d != nil && (*d < leastLock || *d > greatestLock) {
+		c.bad(fmt.Sprintf("lock_duration must be %s to %s, got %s", leastLock, greatestLock, *d), to("lock_duration")...)
 	}
 	c.messageSize(q.MaxMessageSize, to("max_message_size")...)
 	c.retry(q.Retry, to("retry")...)
@@ -53,9 +50,7 @@ func (c *checker) settings(q *Queue, filled *broker.QueueSettings, at ...any) {
 }
 
 func (c *checker) messageSize(s *Size, path ...any) {
-	if s != nil && (*s < 1 || *s > model.GreatestMessageSize) {
-		c.bad("max_message_size must be 1 byte to 512MiB", path...)
-	}
+	c.refuse(inRange(s, 1, model.GreatestMessageSize, "max_message_size must be 1 byte to 512MiB"), path...)
 }
 
 // retry checks a queue's backoff settings.
@@ -67,17 +62,15 @@ func (c *checker) retry(r Retry, at ...any) {
 		c.bad(fmt.Sprintf("jitter must be 0 to 1, got %v", *r.Jitter), append(at, "jitter")...)
 	}
 	if r.Initial != nil && r.Max != nil && *r.Max < *r.Initial {
-		c.bad(fmt.Sprintf("retry: max (%s) is below initial (%s)", spanText(time.Duration(*r.Max)), spanText(time.Duration(*r.Initial))), append(at, "max")...)
+		c.bad(fmt.Sprintf("retry: max (%s) is below initial (%s)", *r.Max, *r.Initial), append(at, "max")...)
 	}
 }
 
 // plugins checks the list plugins. serve checks the modules themselves.
 func (c *checker) plugins() {
-	seen := map[string]bool{}
 	owner := map[string]string{}
 	for i, p := range c.f.Plugins {
-		c.otherName("plugins", i, "name", p.Name)
-		c.unique("plugins", i, p.Name, seen)
+		c.typeName("plugins", i, p.Name)
 		p.Queue = c.pluginQueue(i)
 		if p.Push != nil {
 			c.push(i)
@@ -108,7 +101,7 @@ func (c *checker) plugins() {
 
 // CheckLimits rejects invalid plugin limits. at is their path in the document.
 func (d Document) CheckLimits(l *Limits, at ...any) error {
-	c := &checker{f: &File{Document: d}}
+	c := newChecker(&File{Document: d})
 	c.limits(l, at...)
 	return c.err
 }
@@ -116,26 +109,25 @@ func (d Document) CheckLimits(l *Limits, at ...any) error {
 // limits checks a plugin's resource limits.
 func (c *checker) limits(l *Limits, at ...any) {
 	to := func(key string) []any { return append(slices.Clone(at), key) }
-	if l.Time != nil && time.Duration(*l.Time) < time.Millisecond {
-		c.bad("time must be at least 1ms", to("time")...)
-	}
-	if l.Memory != nil && (*l.Memory < wasmPage || *l.Memory > 4<<30) {
-		c.bad("memory must be 64KiB (one page) to 4GiB", to("memory")...)
-	}
-	for _, s := range []struct {
-		key string
-		v   *Size
-	}{{"output", l.Output}, {"reply", l.Reply}, {"effect_bytes", l.EffectBytes}, {"tmp_bytes", l.TmpBytes}} {
-		if s.v != nil && *s.v < 1 {
-			c.bad(s.key+" must be at least 1 byte", to(s.key)...)
-		}
-	}
+	c.refuse(notBelow(l.Time, Duration(time.Millisecond), "time must be at least 1ms"), to("time")...)
+	c.refuse(inRange(l.Memory, wasmPage, 4<<30, "memory must be 64KiB (one page) to 4GiB"), to("memory")...)
+	c.refuse(notBelow(l.Output, 1, "output must be at least 1 byte"), to("output")...)
+	c.refuse(notBelow(l.Reply, 1, "reply must be at least 1 byte"), to("reply")...)
+	c.refuse(notBelow(l.EffectBytes, 1, "effect_bytes must be at least 1 byte"), to("effect_bytes")...)
+	c.refuse(notBelow(l.TmpBytes, 1, "tmp_bytes must be at least 1 byte"), to("tmp_bytes")...)
 	c.between(l.Fuel, 1, guest.MaxFuel, to("fuel")...)
 	c.atLeast(l.Effects, 1, to("effects")...)
 	c.atLeast(l.HostCalls, 1, to("host_calls")...)
 	c.atLeast(l.TmpFiles, 1, to("tmp_files")...)
-	c.httpLimits(l, to)
+	c.atLeast(l.HTTPCalls, 1, to("http_calls")...)
+	c.atLeast(l.HTTPOpen, 1, to("http_open")...)
+	c.refuse(inRange(l.HTTPRequest, 1, maxHTTPBytes, "http_request must be 1 byte to 1GiB"), to("http_request")...)
+	c.refuse(inRange(l.HTTPResponse, 1, maxHTTPBytes, "http_response must be 1 byte to 1GiB"), to("http_response")...)
+	c.refuse(notBelow(l.HTTPTime, Duration(time.Millisecond), "http_time must be at least 1ms"), to("http_time")...)
 }
+
+// maxHTTPBytes keeps lengths within the 32 bits of the ABI.
+const maxHTTPBytes = 1 << 30
 
 // wasmPage is the unit of WebAssembly memory.
 const wasmPage = 64 << 10

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -47,10 +48,8 @@ func (f *File) Horizon(i int) time.Duration {
 }
 
 func (f *File) shortestHorizon() time.Duration {
-	if lease := time.Duration(orZero(f.Host.Lease)); lease != 0 {
-		return 2 * max(lease, model.MinLease)
-	}
-	return 2 * model.DefaultLease
+	lease := cmp.Or(time.Duration(orZero(f.Host.Lease)), model.DefaultLease)
+	return 2 * max(lease, model.MinLease)
 }
 
 var databaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
@@ -65,10 +64,8 @@ func checkDatabaseName(name string) error {
 const fewestConnections, mostConnections = 4, 10_000
 
 func (c *checker) databases() {
-	seen := map[string]bool{}
 	for i, d := range c.f.Databases {
-		c.name("databases", i, "name", d.Name, checkDatabaseName)
-		c.unique("databases", i, d.Name, seen)
+		c.entryName("databases", i, d.Name, checkDatabaseName)
 		if d.URL == (Secret{}) {
 			c.bad("database: url is missing; write url: env:VARIABLE or file:PATH", "databases", i)
 		}

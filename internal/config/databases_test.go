@@ -29,7 +29,7 @@ func TestDatabaseMistakesNameTheRemedy(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
-	if f, err := ParseEntities("request", []byte(shop+"}]"+plugin+`"database:shop"]}]`)); err != nil || f.Databases != nil || f.Plugins != nil {
+	if f, err := Environment("").ParseEntities("request", []byte(shop+"}]"+plugin+`"database:shop"]}]`)); err != nil || f.Databases != nil || f.Plugins != nil {
 		t.Errorf("a remote document must lose its databases and plugins: %v", err)
 	}
 	if f, err := Parse("f.yaml", []byte(shop+"}]\nhost: {lease: 1m}")); err != nil || f.Horizon(0) != 2*time.Minute {

@@ -35,9 +35,7 @@ var tags = []string{"", "!!str", "!!int", "!!float", "!!bool", "!!null", "!!seq"
 
 // behind resolves n if it is an alias.
 func (d *decoder) behind(n *yaml.Node, key string) (*yaml.Node, error) {
-	if n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
+	n = unaliased(n)
 	if !slices.Contains(tags, n.Tag) {
 		return nil, d.wrong(n, "%s has the unsupported tag %s; remove it", key, n.Tag)
 	}
@@ -57,13 +55,12 @@ func (d *decoder) value(n *yaml.Node, to reflect.Value, key string) error {
 		to.Set(reflect.New(to.Type().Elem()))
 		to = to.Elem()
 	}
-	if p, ok := to.Addr().Interface().(*Parameter); ok {
-		return d.parameter(n, p, key)
-	}
-	if v, ok := to.Addr().Interface().(*Value); ok {
+	switch v := to.Addr().Interface().(type) {
+	case *Parameter:
+		return d.parameter(n, v, key)
+	case *Value:
 		return d.typed(n, v, key)
-	}
-	if _, ok := to.Addr().Interface().(encoding.TextUnmarshaler); ok {
+	case encoding.TextUnmarshaler:
 		return d.scalar(n, to, key)
 	}
 	switch to.Kind() {

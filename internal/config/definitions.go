@@ -1,9 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
-	"time"
 
 	"parley/broker"
 )
@@ -18,9 +18,7 @@ func (f *File) Definitions(serves func(queue string) bool) (broker.Definitions, 
 	}
 	d.MessageTypes = types
 	d.Origin = f.origin(types)
-	if f.Revision != nil {
-		d.Origin.Revision = int64(*f.Revision)
-	}
+	d.Origin.Revision = int64(orZero(f.Revision))
 	for _, k := range f.Contracts {
 		m := make(map[string]broker.Direction, len(k.Messages))
 		for t, dir := range k.Messages {
@@ -74,10 +72,7 @@ func (f *File) Empty() bool {
 func (f *File) messageTypes() ([]broker.MessageType, error) {
 	var types []broker.MessageType
 	for i, m := range f.MessageTypes {
-		t := broker.MessageType{Name: m.Name, Validation: m.Validation}
-		if t.Validation == "" {
-			t.Validation = "none"
-		}
+		t := broker.MessageType{Name: m.Name, Validation: cmp.Or(m.Validation, "none")}
 		if err := f.schemas(i, &t); err != nil {
 			return nil, err
 		}
@@ -92,14 +87,14 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	s.Said = broker.QueueStatus(q.Status)
 	setSwitch(&s.Retention, q.Retention)
 	setSwitch(&s.Archive, q.Archive)
-	setDuration(&s.ArchiveRetention, q.ArchiveRetention)
+	set(&s.ArchiveRetention, q.ArchiveRetention)
 	s.ArchiveDatabase = q.ArchiveDatabase
 	setSwitch(&s.Poison.On, q.Poison.Status)
 	set(&s.Poison.Rollbacks, q.Poison.Rollbacks)
-	setText(&s.Poison.Scope, q.Poison.Scope)
+	s.Poison.Scope = cmp.Or(q.Poison.Scope, s.Poison.Scope)
 	set(&s.MaxDelivery, q.MaxDelivery)
-	setDuration(&s.Retry.Initial, q.Retry.Initial)
-	setDuration(&s.Retry.Max, q.Retry.Max)
+	set(&s.Retry.Initial, q.Retry.Initial)
+	set(&s.Retry.Max, q.Retry.Max)
 	if q.Retry.Max == nil && s.Retry.Max < s.Retry.Initial {
 		s.Retry.Max = s.Retry.Initial // an initial delay without a max must not be capped by the default max of 0
 	}
@@ -108,31 +103,25 @@ func (q *Queue) settings(serves bool) broker.QueueSettings {
 	}
 	set(&s.Retry.Multiplier, q.Retry.Multiplier)
 	set(&s.Retry.Jitter, q.Retry.Jitter)
-	setDuration(&s.LockDuration, q.LockDuration)
-	if q.MaxMessageSize != nil {
-		s.MaxMessageSize = int(*q.MaxMessageSize)
-	}
-	if q.MaxStateSize != nil {
-		s.MaxStateSize = int(*q.MaxStateSize)
-	}
-	if q.MaxSize != nil {
-		s.MaxSize = int(*q.MaxSize)
-	}
-	setDuration(&s.DefaultTTL, q.DefaultTTL)
+	set(&s.LockDuration, q.LockDuration)
+	set(&s.MaxMessageSize, q.MaxMessageSize)
+	set(&s.MaxStateSize, q.MaxStateSize)
+	set(&s.MaxSize, q.MaxSize)
+	set(&s.DefaultTTL, q.DefaultTTL)
 	setSwitch(&s.DeadLetterTTL, q.DeadLetterTTL)
 	setSwitch(&s.ExpireSessions, q.ExpireSessions)
 	q.Jobs.applyTo(&s)
-	setText(&s.OnDeadLetter, q.OnDeadLetter)
+	s.OnDeadLetter = cmp.Or(q.OnDeadLetter, s.OnDeadLetter)
 	s.WaitOnFullTarget = q.OnFullTarget == "wait"
 	setSwitch(&s.AutoEnd, q.AutoEnd)
 	setDurable(&s, q.Durable)
-	setDuration(&s.ExpectedDuration, q.ExpectedDuration)
-	setDuration(&s.PriorityAging, q.PriorityAging)
+	set(&s.ExpectedDuration, q.ExpectedDuration)
+	set(&s.PriorityAging, q.PriorityAging)
 	setSwitch(&s.ValidateMessages, q.ValidateMessages)
 	setSwitch(&s.RequiresSession, q.RequiresSession)
 	setSwitch(&s.DetectDuplicates, q.DetectDuplicates)
-	setDuration(&s.KeepDead, q.KeepDead)
-	setDuration(&s.DuplicateWindow, q.DuplicateWindow)
+	set(&s.KeepDead, q.KeepDead)
+	set(&s.DuplicateWindow, q.DuplicateWindow)
 	s.RateLimit, s.Fairness, s.Compression = q.RateLimit.settings(), q.Fairness.settings(), compression(q.Compression)
 	s.ForwardTo, s.ForwardDeadTo = q.ForwardTo, q.ForwardDeadTo
 	return s
@@ -144,28 +133,16 @@ func setDurable(s *broker.QueueSettings, stated *Replicas) {
 	}
 }
 
-// set overwrites a default if the file sets a value; so do setText, setSwitch and setDuration.
-func set[T any](to *T, stated *T) {
+// set overwrites a default if the file sets a value; so does setSwitch.
+func set[T, S ~int | ~int64 | ~float64](to *T, stated *S) {
 	if stated != nil {
-		*to = *stated
-	}
-}
-
-func setText(to *string, stated string) {
-	if stated != "" {
-		*to = stated
+		*to = T(*stated)
 	}
 }
 
 func setSwitch(to *bool, stated *Switch) {
 	if stated != nil {
 		*to = bool(*stated)
-	}
-}
-
-func setDuration(to *time.Duration, stated *Duration) {
-	if stated != nil {
-		*to = time.Duration(*stated)
 	}
 }
 

@@ -61,9 +61,8 @@ func (d Document) Refuse(err error, path ...any) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	line := d.line(path...)
-	var e *broker.Error
-	if errors.As(err, &e) && e.Exit == broker.ExitUsage {
+	line := d.Line(path...)
+	if e, ok := errors.AsType[*broker.Error](err); ok && e.Exit == broker.ExitUsage {
 		c := *e
 		c.Text = fmt.Sprintf("%s:%d: %s", d.name, line, e.Text)
 		return &c
@@ -80,20 +79,19 @@ func (d Document) node(path []any) *yaml.Node {
 	return n
 }
 
-// line finds the line of the value that path leads to (keys and indexes), or of
-// the deepest part of it that is there.
-func (d Document) line(path ...any) int {
+// Line returns the line of the value that path leads to (keys and indexes), or of the
+// deepest part of it that is there; 1 in a document without values.
+func (d Document) Line(path ...any) int {
 	if d.root == nil {
 		return 1
 	}
 	n := d.root
-	line := n.Line
 	for _, step := range path {
-		n = child(n, step)
-		if n == nil {
-			return line
+		next := child(n, step)
+		if next == nil {
+			break
 		}
-		line = n.Line
+		n = next
 	}
-	return line
+	return n.Line
 }

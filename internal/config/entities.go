@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -18,11 +20,7 @@ const (
 // ParseEntities is Parse for a document from another machine. The result has broker entities only, and no key that would make this
 // process read a file or a variable, or fetch a URL: a host's own keys are checked, dropped and named in Warnings, and schemas are rejected.
 // name prefixes errors, and identifies a document without a name key.
-func ParseEntities(name string, data []byte) (*File, error) {
-	return Environment("").ParseEntities(name, data)
-}
-
-// ParseEntities is the function ParseEntities with the overrides of e, if the document has environments.
+// The overrides of e apply if the document has environments.
 func (e Environment) ParseEntities(name string, data []byte) (*File, error) {
 	if len(data) > MaxFileBytes {
 		return nil, broker.ErrInvalid.With("%s is larger than %v", name, Size(MaxFileBytes))
@@ -38,14 +36,9 @@ func (e Environment) ParseEntities(name string, data []byte) (*File, error) {
 	if err := f.decode(); err != nil {
 		return nil, err
 	}
-	c := &checker{f: f}
-	for i, t := range f.MessageTypes {
-		if len(t.Schemas) > 0 {
-			c.bad("schemas names files, which a remote apply never reads; apply this message type with parley apply", "message_types", i, "schemas")
-		}
-	}
-	if c.err != nil {
-		return nil, c.err
+	if i := slices.IndexFunc(f.MessageTypes, func(t MessageType) bool { return len(t.Schemas) > 0 }); i >= 0 {
+		err := errors.New("schemas names files, which a remote apply never reads; apply this message type with parley apply")
+		return nil, f.Refuse(err, "message_types", i, "schemas")
 	}
 	if err := f.check(); err != nil {
 		return nil, err
@@ -68,7 +61,7 @@ func (f *File) dropHostKeys() {
 		{"databases", len(f.Databases) > 0, "to change them, edit that file and restart the host"},
 	} {
 		if k.isStated {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: the key %s is not applied, because a host reads it only from its own config file; %s", f.name, f.line(k.key), k.key, k.remedy))
+			warnings = append(warnings, fmt.Sprintf("%s:%d: the key %s is not applied, because a host reads it only from its own config file; %s", f.name, f.Line(k.key), k.key, k.remedy))
 		}
 	}
 	f.remoteDeliverySizes = f.deliverySizes()
@@ -76,7 +69,7 @@ func (f *File) dropHostKeys() {
 		f.PluginTemplates[i] = PluginTemplate{Plugin: Plugin{Name: t.Name}, Queue: t.Queue, MaxPlugins: t.MaxPlugins, ModuleBytes: t.ModuleBytes, Plans: t.appliedPlans()}
 		if !reflect.DeepEqual(t, f.PluginTemplates[i]) {
 			warnings = append(warnings, fmt.Sprintf("%s:%d: only queue, max_plugins and module_bytes of a template and its plans are applied, because a host reads the rest "+
-				"from its own config file; to change that, edit that file", f.name, f.line(templatesKey, i)))
+				"from its own config file; to change that, edit that file", f.name, f.Line(templatesKey, i)))
 		}
 	}
 	f.Host, f.Plugins, f.Webhooks, f.Databases, f.remoteWarnings = Host{}, nil, nil, nil, warnings

@@ -39,16 +39,16 @@ func (j *Jobs) applyTo(s *broker.QueueSettings) {
 		return
 	}
 	s.Jobs, s.OnDeadLetter = broker.DefaultJobs(), "park"
-	setDuration(&s.Jobs.Retention, j.Retention)
+	set(&s.Jobs.Retention, j.Retention)
 	set(&s.Jobs.MaxFinished, j.MaxFinished)
-	setDuration(&s.Jobs.MaxWait, j.MaxWait)
+	set(&s.Jobs.MaxWait, j.MaxWait)
 	if size := j.MaxFinishedBytes; size != nil && *size != broker.MaxFinishedJobBytes { // stating the default changes no definition
 		s.Jobs.MaxFinishedBytes = int(*size)
 	}
 	s.Jobs.DropInput = j.KeepInput != nil && !bool(*j.KeepInput)
 	if j.History != nil {
 		s.Jobs.History = broker.JobHistory{Database: j.History.Database, Keep: model.DefaultJobHistoryKeep}
-		setDuration(&s.Jobs.History.Keep, j.History.Keep)
+		set(&s.Jobs.History.Keep, j.History.Keep)
 	}
 }
 

@@ -121,18 +121,11 @@ func (c *checker) outbound() {
 	if h.Outbound.Proxy != "" && !bool(h.Outbound.ProxyFiltersAddresses) {
 		c.noGrantOfAnyAddress()
 	}
-	if h.MemoryBudget != nil && *h.MemoryBudget < guest.MinBudget {
-		c.bad(fmt.Sprintf("memory_budget must be at least %v", Size(guest.MinBudget)), "host", "memory_budget")
-	}
-	if h.CacheSize != nil && *h.CacheSize < 1<<20 {
-		c.bad("cache_size must be at least 1MiB", "host", "cache_size")
-	}
-	if h.CompileMemory != nil && *h.CompileMemory < guest.MinBudget {
-		c.bad(fmt.Sprintf("compile_memory must be at least %v", Size(guest.MinBudget)), "host", "compile_memory")
-	}
-	if h.CompileTime != nil && *h.CompileTime < Duration(time.Second) {
-		c.bad("compile_time must be at least 1s", "host", "compile_time")
-	}
+	const leastMemory = Size(guest.MinBudget)
+	c.refuse(notBelow(h.MemoryBudget, leastMemory, "memory_budget must be at least "+leastMemory.String()), "host", "memory_budget")
+	c.refuse(notBelow(h.CacheSize, 1<<20, "cache_size must be at least 1MiB"), "host", "cache_size")
+	c.refuse(notBelow(h.CompileMemory, leastMemory, "compile_memory must be at least "+leastMemory.String()), "host", "compile_memory")
+	c.refuse(notBelow(h.CompileTime, second, "compile_time must be at least 1s"), "host", "compile_time")
 	if least := Size(256 << 10); h.LogStorage != nil && *h.LogStorage != 0 && *h.LogStorage < least {
 		c.bad(fmt.Sprintf("log_storage must be 0 or at least %v", least), "host", "log_storage")
 	}
@@ -150,32 +143,12 @@ func (c *checker) noGrantOfAnyAddress() {
 	}
 }
 
-// maxHTTPBytes keeps lengths within the 32 bits of the ABI.
-const maxHTTPBytes = 1 << 30
-
-func (c *checker) httpLimits(l *Limits, to func(key string) []any) {
-	c.atLeast(l.HTTPCalls, 1, to("http_calls")...)
-	c.atLeast(l.HTTPOpen, 1, to("http_open")...)
-	for _, s := range []struct {
-		key  string
-		size *Size
-	}{{"http_request", l.HTTPRequest}, {"http_response", l.HTTPResponse}} {
-		if s.size != nil && (*s.size < 1 || *s.size > maxHTTPBytes) {
-			c.bad(s.key+" must be 1 byte to 1GiB", to(s.key)...)
-		}
-	}
-	if l.HTTPTime != nil && time.Duration(*l.HTTPTime) < time.Millisecond {
-		c.bad("http_time must be at least 1ms", to("http_time")...)
-	}
-}
-
 // postponement checks how plugin i treats unavailable destinations.
 func (c *checker) postponement(i int) {
 	p := &c.f.Plugins[i]
 	c.oneOf(p.OnUnavailable, []string{"postpone", "fail"}, "plugins", i, "on_unavailable")
-	if p.MaxPostponement != nil && time.Duration(*p.MaxPostponement) < time.Second {
-		c.bad("max_postponement must be at least 1s; to never postpone, set on_unavailable: fail", "plugins", i, "max_postponement")
-	}
+	c.refuse(notBelow(p.MaxPostponement, second, "max_postponement must be at least 1s; to never postpone, set on_unavailable: fail"),
+		"plugins", i, "max_postponement")
 	c.atLeast(p.MaxUnanswered, 1, "plugins", i, "max_unanswered")
 	if p.MaxUnanswered != nil && p.OnUnavailable == "fail" {
 		c.bad("max_unanswered has no effect with on_unavailable: fail, where the queue's max_delivery_count bounds all attempts", "plugins", i, "max_unanswered")

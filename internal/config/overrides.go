@@ -31,7 +31,7 @@ func (f *File) selectEnvironment() error {
 	if err != nil {
 		return err
 	}
-	line := f.line(environmentsKey)
+	line := f.Line(environmentsKey)
 	f.root = top
 	for _, e := range environments {
 		f.Environments = append(f.Environments, e.name)

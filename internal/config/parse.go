@@ -24,11 +24,7 @@ func (e Environment) Load(path string) (*File, error) {
 	if err != nil {
 		return nil, broker.ErrInvalid.With("%s: the configuration file cannot be read: %v", path, err)
 	}
-	f, err := e.Parse(path, data)
-	if err != nil {
-		return nil, err
-	}
-	return f, nil
+	return e.Parse(path, data)
 }
 
 // Parse reads and checks data. name prefixes errors, and its folder is where relative paths start.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"parley/broker"
+	"parley/internal/model"
 )
 
 // pluginQueue checks which messages plugin i handles, and returns the path of their queue in canonical form: of a
@@ -11,7 +12,7 @@ import (
 func (c *checker) pluginQueue(i int) string {
 	at := []any{"plugins", i, "queue"}
 	p := broker.ParsePath(c.f.Plugins[i].Queue)
-	c.entityName("plugins", i, "queue", p.Entity)
+	c.name("plugins", i, "queue", p.Entity, model.CheckEntityName)
 	if p.Sub == broker.SubTransfer {
 		c.bad(fmt.Sprintf("%s cannot have a plugin: use parley deadletter resubmit once the target accepts its messages", p), at...)
 	}

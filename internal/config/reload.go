@@ -63,11 +63,7 @@ func (f *File) Files() []string {
 		}
 	}
 	for _, w := range f.Webhooks {
-		for _, secret := range []*Secret{w.Secret, w.PreviousSecret} {
-			if secret != nil {
-				named = append(named, secret.File)
-			}
-		}
+		named = append(named, orZero(w.Secret).File, orZero(w.PreviousSecret).File)
 	}
 	return slices.Concat([]string{f.name}, f.RedisFiles(), f.paths(named))
 }

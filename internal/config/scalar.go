@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"parley/broker"
 	"parley/internal/text/timestamp"
 )
 
@@ -30,12 +32,7 @@ func (s *Switch) UnmarshalText(text []byte) error {
 }
 
 // String is "on" or "off", as the documents spell it.
-func (s Switch) String() string {
-	if s {
-		return "on"
-	}
-	return "off"
-}
+func (s Switch) String() string { return broker.OnOff(bool(s)) }
 
 // MarshalText writes what UnmarshalText reads.
 func (s Switch) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
@@ -115,6 +112,8 @@ func ParseSize(text string) (Size, error) {
 // Duration is a span of time, written as 500ms, 5s, 1m30s, 2h or 7d.
 type Duration time.Duration
 
+const second = Duration(time.Second)
+
 // UnmarshalText reads a duration.
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := ParseDuration(string(text))
@@ -122,15 +121,12 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return err
 }
 
-// String is the duration as the documents spell it.
-func (d Duration) String() string { return spanText(time.Duration(d)) }
-
 // MarshalText writes what UnmarshalText reads.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// spanText writes a duration as people do: 5m, where Go has 5m0s.
-func spanText(d time.Duration) string {
-	text := d.String()
+// String writes the duration as people do: 5m, where Go has 5m0s.
+func (d Duration) String() string {
+	text := time.Duration(d).String()
 	if strings.HasSuffix(text, "m0s") {
 		text = strings.TrimSuffix(text, "0s")
 	}
@@ -164,26 +160,18 @@ func parseNumber(text string) (float64, error) {
 	return v, nil
 }
 
-// wanted describes the expected form of a scalar of type t, for errors.
-func wanted(t reflect.Type) string {
-	switch t {
-	case reflect.TypeFor[Switch]():
-		return "on or off"
-	case reflect.TypeFor[Size]():
-		return "a size such as 64MiB"
-	case reflect.TypeFor[Duration]():
-		return "a duration such as 5s"
-	case reflect.TypeFor[Rate]():
-		return "a rate such as 50/s"
-	case reflect.TypeFor[time.Time]():
-		return "a timestamp such as 2026-11-30T00:00:00Z"
-	case reflect.TypeFor[Secret]():
-		return "env:VARIABLE or file:PATH"
-	case reflect.TypeFor[string]():
-		return "a string"
-	}
-	return "a number"
+var scalarForms = map[reflect.Type]string{
+	reflect.TypeFor[Switch]():    "on or off",
+	reflect.TypeFor[Size]():      "a size such as 64MiB",
+	reflect.TypeFor[Duration]():  "a duration such as 5s",
+	reflect.TypeFor[Rate]():      "a rate such as 50/s",
+	reflect.TypeFor[time.Time](): "a timestamp such as 2026-11-30T00:00:00Z",
+	reflect.TypeFor[Secret]():    "env:VARIABLE or file:PATH",
+	reflect.TypeFor[string]():    "a string",
 }
+
+// wanted describes the expected form of a scalar of type t, for errors.
+func wanted(t reflect.Type) string { return cmp.Or(scalarForms[t], "a number") }
 
 // kindOf names n's YAML kind, for errors.
 func kindOf(n *yaml.Node) string {

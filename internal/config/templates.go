@@ -149,13 +149,13 @@ func (c *checker) templates() {
 		}
 		for _, plan := range append([]string{""}, slices.Sorted(maps.Keys(all[i].Plans))...) {
 			c.templateQueue(i, plan)
-			one := &checker{f: c.f.anyPlugin(i, plan), err: c.err}
+			one := newChecker(c.f.anyPlugin(i, plan))
 			one.queues()
 			one.plugins()
 			one.webhooks()
 			one.databaseGrant(0)
 			one.outbound()
-			c.err = one.err
+			c.err = cmp.Or(c.err, one.err)
 		}
 		c.refuse(model.CheckDefinitions(&broker.Definitions{PluginTemplates: []broker.PluginTemplate{all[i].definition()}}), templatesKey, i)
 	}

@@ -106,7 +106,7 @@ services: [{name: own, queue: t-b}, {name: desk, queue: plain}]
 }
 
 func TestARemoteDocumentKeepsOnlyTheDefinitionOfATemplate(t *testing.T) {
-	f, err := ParseEntities("request", []byte(`plugin_templates: [{name: "t-*", max_plugins: 3, secret_key: "file:/etc/key"}]`))
+	f, err := Environment("").ParseEntities("request", []byte(`plugin_templates: [{name: "t-*", max_plugins: 3, secret_key: "file:/etc/key"}]`))
 	if err != nil || f.PluginTemplates[0].SecretKey != nil || *f.PluginTemplates[0].MaxPlugins != 3 || len(f.Warnings()) != 1 {
 		t.Errorf("got %+v, %v", f, err)
 	}
@@ -127,7 +127,7 @@ func TestAPlanIsMergedKeyByKey(t *testing.T) {
 			t.Errorf("the plan %q has %s, want %s", plan, got, want)
 		}
 	}
-	remote, err := ParseEntities("request", []byte(text))
+	remote, err := Environment("").ParseEntities("request", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}

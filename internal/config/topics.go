@@ -12,13 +12,10 @@ import (
 	"parley/internal/text/near"
 )
 
-// topics checks the list topics.
 func (c *checker) topics() {
-	seen := map[string]bool{}
 	for i := range c.f.Topics {
 		t := &c.f.Topics[i]
-		c.queueName("topics", i, "name", t.Name)
-		c.unique("topics", i, t.Name, seen)
+		c.entryName("topics", i, t.Name, model.CheckQueueName)
 		if slices.ContainsFunc(c.f.Queues, func(q Queue) bool { return q.Name == t.Name }) {
 			c.bad(fmt.Sprintf("%q is a queue and a topic; give one of them another name", t.Name), "topics", i, "name")
 		}
@@ -56,11 +53,8 @@ func (c *checker) subscription(t *Topic, s *Subscription, filled *broker.QueueSe
 	if s.Name == t.Unrouted && len(s.Rules) > 0 {
 		c.bad(fmt.Sprintf("subscription %q receives the unrouted messages, so it cannot have rules", s.Name), to("rules")...)
 	}
-	for k, r := range filled.Subscription.Rules {
-		if s.Rules == nil { // the default rule applies
-			break
-		}
-		c.rule(s.Rules[k], r, to("rules", k))
+	for k, stated := range s.Rules {
+		c.rule(stated, filled.Subscription.Rules[k], to("rules", k))
 	}
 	c.settings(&s.Queue, filled, at...)
 }
@@ -131,15 +125,13 @@ func (t *Topic) settings() []broker.QueueSettings {
 	if t.FilterDialect == model.DialectAzure {
 		q.Topic.FilterDialect = t.FilterDialect
 	}
-	if t.MaxMessageSize != nil {
-		q.MaxMessageSize = int(*t.MaxMessageSize)
-	}
+	set(&q.MaxMessageSize, t.MaxMessageSize)
 	q.MaxSize = int(orZero(t.MaxSize))
-	setDuration(&q.DefaultTTL, t.DefaultTTL)
+	set(&q.DefaultTTL, t.DefaultTTL)
 	setDurable(&q, t.Durable)
 	setSwitch(&q.ValidateMessages, t.ValidateMessages)
 	setSwitch(&q.DetectDuplicates, t.DetectDuplicates)
-	setDuration(&q.DuplicateWindow, t.DuplicateWindow)
+	set(&q.DuplicateWindow, t.DuplicateWindow)
 	all := []broker.QueueSettings{q}
 	for i := range t.Subscriptions {
 		all = append(all, t.Subscriptions[i].settings(t, q.MaxMessageSize))

@@ -33,13 +33,13 @@ func (f *File) fairnessKeyWarnings(key string, at ...any) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s:%d: the header Parley-Property-%s sets the property %q, which is not the fairness key %[3]q: "+
-		"use a lower-case key, or send it in Parley-Properties; messages without the property share one key", f.name, f.line(append(at, "fairness", "key")...), key, lower)}
+		"use a lower-case key, or send it in Parley-Properties; messages without the property share one key", f.name, f.Line(append(at, "fairness", "key")...), key, lower)}
 }
 
 func (f *File) parameterWarnings(r Rule, at ...any) (warnings []string) {
 	for _, p := range r.rule().Parameters {
 		if !strings.Contains(r.SQL+" "+r.Action, "@"+p.Name) {
-			warnings = append(warnings, fmt.Sprintf("%s:%d: rule %q: @%s is not used; use it in sql or action, or remove it", f.name, f.line(append(at, "parameters")...), r.Name, p.Name))
+			warnings = append(warnings, fmt.Sprintf("%s:%d: rule %q: @%s is not used; use it in sql or action, or remove it", f.name, f.Line(append(at, "parameters")...), r.Name, p.Name))
 		}
 	}
 	return warnings

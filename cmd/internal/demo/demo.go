@@ -20,6 +20,7 @@ import (
 	"parley/internal/config"
 	"parley/internal/hidden/inclient"
 	"parley/internal/server"
+	"parley/internal/system/sleep"
 	"parley/tracing"
 )
 
@@ -132,15 +133,11 @@ func (d *demo) awaitQueue(ctx context.Context, name, state string, condition fun
 func until(ctx context.Context, what string, condition func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	poll := time.NewTicker(10 * time.Millisecond)
-	defer poll.Stop()
 	for {
 		if holds, err := condition(); holds || err != nil {
 			return err
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
+		if !sleep.For(ctx, 10*time.Millisecond) {
 			return fmt.Errorf("waiting for %s: %w", what, ctx.Err())
 		}
 	}

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -18,9 +19,7 @@ type story struct {
 // say writes one line.
 func (s *story) say(format string, args ...any) {
 	_, err := fmt.Fprintf(s.w, format+"\n", args...)
-	if s.err == nil {
-		s.err = err
-	}
+	s.err = cmp.Or(s.err, err)
 }
 
 // head starts an act.

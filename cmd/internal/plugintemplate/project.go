@@ -52,12 +52,6 @@ func kindOf(lang string) (projectKind, error) {
 	return kind, nil
 }
 
-// NewProject writes a project in typescript, go, node or python into dir, which may have other files. It overwrites none, but adds lines
-// to .gitignore, .env and .env.example. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
-func NewProject(dir, lang string) ([]string, error) {
-	return Project{Language: lang, Name: templateName}.Write(dir)
-}
-
 // templateName is the name of the project and its queue in the templates.
 const templateName = "shop"
 
@@ -102,7 +96,8 @@ func (p Project) files(kind projectKind) (own map[string][]byte, variables []str
 	return own, variables, err
 }
 
-// Write is NewProject for p.
+// Write writes a project in typescript, go, node or python into dir, which may have other files. It overwrites none, but adds lines
+// to .gitignore, .env and .env.example. It returns the paths of the new files as New does. Errors are broker.ErrInvalid.
 func (p Project) Write(dir string) ([]string, error) {
 	lang := p.Language
 	kind, err := kindOf(lang)

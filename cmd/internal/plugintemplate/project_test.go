@@ -15,7 +15,7 @@ func TestGitTakesAllOfAProjectButItsSecrets(t *testing.T) {
 	for _, lang := range []string{"typescript", "go", "python"} { // TestProjects has node, which needs npm
 		dir := t.TempDir()
 		put(t, dir, ".gitignore", "*.whl\n*.js\n*.d.ts\n.env*\n")
-		if _, err := NewProject(dir, lang); err != nil {
+		if _, err := (Project{Language: lang, Name: templateName}).Write(dir); err != nil {
 			t.Fatal(err)
 		}
 		git := exec.CommandContext(t.Context(), "sh", "-c", "git init -q --template= && git ls-files --others --ignored --exclude-per-directory=.gitignore")

@@ -14,7 +14,7 @@ func TestGoProjectsWorkInsideAnotherWorkspace(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(root, "go.work"), []byte("go 1.24\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, projectErr := NewProject(project, "go")
+	_, projectErr := Project{Language: "go", Name: templateName}.Write(project)
 	_, pluginErr := New(plugin, "go", "mailer")
 	if err := errors.Join(projectErr, pluginErr); err != nil {
 		t.Fatal(err)

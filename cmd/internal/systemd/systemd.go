@@ -3,6 +3,7 @@
 package systemd
 
 import (
+	"cmp"
 	"net"
 	"os"
 	"strconv"
@@ -47,10 +48,7 @@ func (m Manager) Tell(state string) error {
 	}
 	_ = c.SetWriteDeadline(time.Now().Add(writeTimeout)) // it fails only on a closed socket, and so does Write
 	_, err = c.Write([]byte(state))
-	if cerr := c.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return cmp.Or(err, c.Close())
 }
 
 // Watch says that the service is alive, twice in the time after which its silence would have it restarted, until the function it returns is

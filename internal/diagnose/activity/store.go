@@ -20,8 +20,6 @@ type Store interface {
 	Append(ctx context.Context, logName string, capBytes int64, entries []model.ActivityEntry) (stored int, err error)
 	// Scan yields the entries after an id, oldest first, or with "" all entries, newest first.
 	Scan(ctx context.Context, logName, after string, yield func(model.ActivityEntry) bool) error
-	// Find returns the last ten entries with a key.
-	Find(ctx context.Context, logName, key string) ([]model.ActivityEntry, error)
 	// PutPoints replaces one writer's part of these points.
 	PutPoints(ctx context.Context, plugin, writer string, points []model.PluginPoint) error
 	// Points returns the parts of all writers.

@@ -43,13 +43,8 @@ var lists = map[broker.EntityKind]string{
 	broker.KindPriority: "priority", broker.KindNotification: "notification", broker.KindSchedule: "schedule", broker.KindPluginTemplate: "plugin",
 }
 
-// Missing returns a message that the namespace has no r, with a remedy. known are the existing names of that kind.
-func Missing(r broker.Ref, namespace string, known []string) string {
-	fact, hint := missing(r, namespace, known)
-	return fact + hint
-}
-
-// NotFound is Missing as an error like base. The remedy, which may name another definition, is its hint.
+// NotFound returns an error like base that the namespace has no r. known are the existing names of that kind.
+// The remedy, which may name another definition, is its hint.
 func NotFound(base *broker.Error, r broker.Ref, namespace string, known []string) *broker.Error {
 	fact, hint := missing(r, namespace, known)
 	return base.With("%s", fact).WithHint("%s", hint)

@@ -30,7 +30,8 @@ func TestMissing(t *testing.T) {
 		{broker.Ref{Kind: broker.KindQueue, Name: "orders/"}, []string{"orders"}, `there is no queue "orders/"; put a path that holds a $ in quotes: 'orders/$DeadLetterQueue'`},
 		{broker.Ref{Kind: broker.KindQueue, Name: "x"}, nil, `there is no queue "x" in namespace "shop", nor any other queue: check --namespace, or define it with parley apply`},
 	} {
-		if got := Missing(c.ref, "shop", c.known); got != c.want {
+		fact, hint := missing(c.ref, "shop", c.known)
+		if got := fact + hint; got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}

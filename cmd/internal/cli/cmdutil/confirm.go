@@ -20,7 +20,7 @@ type Confirmation struct {
 	Yes bool
 }
 
-// Flag registers --where and --param on cmd.
+// Flag registers --yes on cmd.
 func (c *Confirmation) Flag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.Yes, "yes", false, "skip the confirmation prompt; required when not running in a terminal")
 }

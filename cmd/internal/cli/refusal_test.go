@@ -12,6 +12,7 @@ import (
 // refusedLines are command lines that cannot be right, whatever the broker says, with a part of the error.
 var refusedLines = []struct{ line, want string }{
 	{"send", "QUEUE is missing"},
+	{"subscription show", "SUBSCRIPTION is missing"},
 	{"send q --count 0", "--count"},
 	{"send q --count 2 --id a", "--id"},
 	{"send q --prop nonsense", "key=value"},

@@ -23,7 +23,6 @@ func Command(d cmdutil.Deps) *cobra.Command {
 // SubscriptionCommand returns the command "subscription". A subscription is shown as the queue that it is.
 func SubscriptionCommand(d cmdutil.Deps) *cobra.Command {
 	show := commands(d).show()
-	show.Args = cmdutil.Exactly("QUEUE")
 	show.Use, show.Short = "show SUBSCRIPTION", "Show one subscription, as queue show does, with its rules"
 	return cmdutil.Group("subscription", "Inspect topic subscriptions",
 		commands(d).list("subscriptions", func(q *broker.QueueInfo) bool { return q.Subscription != nil }), show)

@@ -211,7 +211,9 @@ func queueDetail(q *broker.QueueInfo, state *api.QueueState) []any {
 	if held := state.HeldBack; held != nil {
 		pairs = append(pairs, "held back by", held.Limit+": "+held.Detail)
 	}
-	pairs = append(pairs, "waiting for it", term.When(state.Inbound > 0, english.Plural(state.Inbound, "message")+" in the transmission queues of others"))
+	if state.Inbound > 0 {
+		pairs = append(pairs, "waiting for it", english.Plural(state.Inbound, "message")+" in the transmission queues of others")
+	}
 	if hosts := state.DeadBy; len(hosts) > 0 {
 		pairs = append(pairs, "dead letters", "handled by "+english.Plural(len(hosts), "host")+" ("+english.FirstFew(hosts)+")")
 	}

@@ -19,21 +19,27 @@ type invocation struct {
 	run                func(context.Context) error
 }
 
+func sendForResult[R any](ctx context.Context, send sender, arguments ...any) (r R, err error) {
+	err = send(ctx, arguments, &r)
+	return r, err
+}
+
+func invocationWithResult[R any](run func(context.Context) (R, error), arguments ...any) invocation {
+	var r R
+	return invocation{arguments, []any{&r}, func(ctx context.Context) (err error) {
+		r, err = run(ctx)
+		return err
+	}}
+}
+
 func in0out1[R any](field *func(context.Context) (R, error), local func(context.Context) (R, error)) adapter {
 	return adapter{
 		setLocal: func() { *field = local },
 		setRemote: func(send sender) {
-			*field = func(ctx context.Context) (r R, err error) {
-				err = send(ctx, nil, &r)
-				return r, err
-			}
+			*field = func(ctx context.Context) (R, error) { return sendForResult[R](ctx, send) }
 		},
 		newInvocation: func() invocation {
-			var r R
-			return invocation{nil, []any{&r}, func(ctx context.Context) (err error) {
-				r, err = (*field)(ctx)
-				return err
-			}}
+			return invocationWithResult(func(ctx context.Context) (R, error) { return (*field)(ctx) })
 		},
 	}
 }
@@ -55,18 +61,11 @@ func in1out1[A, R any](field *func(context.Context, A) (R, error), local func(co
 	return adapter{
 		setLocal: func() { *field = local },
 		setRemote: func(send sender) {
-			*field = func(ctx context.Context, a A) (r R, err error) {
-				err = send(ctx, []any{&a}, &r)
-				return r, err
-			}
+			*field = func(ctx context.Context, a A) (R, error) { return sendForResult[R](ctx, send, &a) }
 		},
 		newInvocation: func() invocation {
 			var a A
-			var r R
-			return invocation{[]any{&a}, []any{&r}, func(ctx context.Context) (err error) {
-				r, err = (*field)(ctx, a)
-				return err
-			}}
+			return invocationWithResult(func(ctx context.Context) (R, error) { return (*field)(ctx, a) }, &a)
 		},
 	}
 }
@@ -110,19 +109,12 @@ func in2out1[A, B, R any](field *func(context.Context, A, B) (R, error), local f
 	return adapter{
 		setLocal: func() { *field = local },
 		setRemote: func(send sender) {
-			*field = func(ctx context.Context, a A, b B) (r R, err error) {
-				err = send(ctx, []any{&a, &b}, &r)
-				return r, err
-			}
+			*field = func(ctx context.Context, a A, b B) (R, error) { return sendForResult[R](ctx, send, &a, &b) }
 		},
 		newInvocation: func() invocation {
 			var a A
 			var b B
-			var r R
-			return invocation{[]any{&a, &b}, []any{&r}, func(ctx context.Context) (err error) {
-				r, err = (*field)(ctx, a, b)
-				return err
-			}}
+			return invocationWithResult(func(ctx context.Context) (R, error) { return (*field)(ctx, a, b) }, &a, &b)
 		},
 	}
 }
@@ -168,20 +160,13 @@ func in3out1[A, B, C, R any](field *func(context.Context, A, B, C) (R, error), l
 	return adapter{
 		setLocal: func() { *field = local },
 		setRemote: func(send sender) {
-			*field = func(ctx context.Context, a A, b B, c C) (r R, err error) {
-				err = send(ctx, []any{&a, &b, &c}, &r)
-				return r, err
-			}
+			*field = func(ctx context.Context, a A, b B, c C) (R, error) { return sendForResult[R](ctx, send, &a, &b, &c) }
 		},
 		newInvocation: func() invocation {
 			var a A
 			var b B
 			var c C
-			var r R
-			return invocation{[]any{&a, &b, &c}, []any{&r}, func(ctx context.Context) (err error) {
-				r, err = (*field)(ctx, a, b, c)
-				return err
-			}}
+			return invocationWithResult(func(ctx context.Context) (R, error) { return (*field)(ctx, a, b, c) }, &a, &b, &c)
 		},
 	}
 }
@@ -190,9 +175,8 @@ func in4out1[A, B, C, D, R any](field *func(context.Context, A, B, C, D) (R, err
 	return adapter{
 		setLocal: func() { *field = local },
 		setRemote: func(send sender) {
-			*field = func(ctx context.Context, a A, b B, c C, d D) (r R, err error) {
-				err = send(ctx, []any{&a, &b, &c, &d}, &r)
-				return r, err
+			*field = func(ctx context.Context, a A, b B, c C, d D) (R, error) {
+				return sendForResult[R](ctx, send, &a, &b, &c, &d)
 			}
 		},
 		newInvocation: func() invocation {
@@ -200,11 +184,7 @@ func in4out1[A, B, C, D, R any](field *func(context.Context, A, B, C, D) (R, err
 			var b B
 			var c C
 			var d D
-			var r R
-			return invocation{[]any{&a, &b, &c, &d}, []any{&r}, func(ctx context.Context) (err error) {
-				r, err = (*field)(ctx, a, b, c, d)
-				return err
-			}}
+			return invocationWithResult(func(ctx context.Context) (R, error) { return (*field)(ctx, a, b, c, d) }, &a, &b, &c, &d)
 		},
 	}
 }

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -53,11 +54,7 @@ func (d *decoder) into(f *frame, pointers []any) error {
 	return nil
 }
 
-func (d *decoder) fail(err error) {
-	if d.err == nil {
-		d.err = err
-	}
-}
+func (d *decoder) fail(err error) { d.err = cmp.Or(d.err, err) }
 
 func as[T any](d *decoder, encoded any) T {
 	value, ok := encoded.(T)

@@ -103,11 +103,8 @@ func (r *Request) Run(ctx context.Context) (answer func(), err error) {
 
 // IsDryRun reports whether the request only asks what its operation would do.
 func (r *Request) IsDryRun() bool {
-	switch first := r.arguments[0].(type) {
-	case *api.UpgradeRequest:
-		return first.DryRun
-	}
-	return false
+	upgrade, isUpgrade := r.arguments[0].(*api.UpgradeRequest)
+	return isUpgrade && upgrade.DryRun
 }
 
 // Subject returns the queue that the request is about, or "", and a path that also names its job, plugin, conversation or bulk action.

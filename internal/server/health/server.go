@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -44,9 +45,7 @@ func Listen(addr string, o Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{addr: l.Addr().String()}
-	if o.Log == nil {
-		o.Log = slog.Default()
-	}
+	o.Log = cmp.Or(o.Log, slog.Default())
 	s.http = &http.Server{
 		Handler: s.pages(o), ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelWarn),
 		ReadTimeout: askTimeout, WriteTimeout: answerTimeout, IdleTimeout: idleTimeout,
@@ -61,35 +60,26 @@ func Listen(addr string, o Options) (*Server, error) {
 // Addr is the address that is listened on, with the port that was free when 0 was asked for.
 func (s *Server) Addr() string { return s.addr }
 
-// Meet says that a condition holds from now on.
-func (s *Server) Meet(c Condition) {
+// update changes the state under its lock, unless s is nil.
+func (s *Server) update(change func()) {
 	if s == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.met[c] = true
+	change()
 }
+
+// Meet says that a condition holds from now on.
+func (s *Server) Meet(c Condition) { s.update(func() { s.met[c] = true }) }
 
 // MeetConnected says that the host is connected. From now on ping is asked whether Redis answers, at most once a second.
 func (s *Server) MeetConnected(ping func(context.Context) error) {
-	if s == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.met[Connected], s.ping = true, ping
+	s.update(func() { s.met[Connected], s.ping = true, ping })
 }
 
 // Drain says that the host ends: it is not ready any more, and alive until it has.
-func (s *Server) Drain() {
-	if s == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.draining = true
-}
+func (s *Server) Drain() { s.update(func() { s.draining = true }) }
 
 // ShowMetrics puts a page at /metrics.
 func (s *Server) ShowMetrics(page http.Handler) {

@@ -51,13 +51,9 @@ func (h *Handler) bulkRoutes() {
 		})
 	const one = " /v1/bulk-actions/{action}"
 	add(g, "GET"+one, route{id: "getBulkAction", summary: "Show the progress of a bulk action", need: api.PermissionRead, scope: scopeHandler},
-		func(ctx context.Context, c *call, _ *none) (api.BulkAction, error) {
-			return h.admin.BulkAction(ctx, c.param("action"))
-		})
+		withSegment("action", h.admin.BulkAction))
 	add(g, "POST"+one+"/cancel", accepted("cancelBulkAction", "Stop a bulk action, on whichever host it runs"),
-		func(ctx context.Context, c *call, _ *none) (api.BulkAction, error) {
-			return h.admin.CancelBulkAction(ctx, c.param("action"))
-		})
+		withSegment("action", h.admin.CancelBulkAction))
 	add(g, "POST"+one+"/resume", accepted("resumeBulkAction", "Continue a cancelled or interrupted bulk action"),
 		func(ctx context.Context, c *call, _ *none) (api.BulkAction, error) {
 			return c.inBackground(h.admin.ResumeBulkAction(ctx, c.param("action")))

@@ -100,8 +100,11 @@ func invalid(format string, args ...any) error { return broker.ErrInvalid.With(f
 
 // waitOf returns how long a request may wait.
 func waitOf(wait param.Duration, otherwise time.Duration) (time.Duration, error) {
+	if !wait.Set {
+		return otherwise, nil
+	}
 	if wait.Value > maxWait {
 		return 0, invalid("wait must be at most %v, got %v", maxWait, wait.Value)
 	}
-	return wait.Or(otherwise), nil
+	return wait.Value, nil
 }

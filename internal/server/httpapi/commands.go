@@ -22,9 +22,7 @@ func (h *Handler) commandRoutes() {
 			format: formatMessages, rawBody: map[string]*huma.Schema{remote.MediaType: binarySchema},
 			parameters: []*huma.Param{{Name: remote.MessageIDsHeader, In: "header"}},
 		}
-		h.mux.HandleFunc(rt.method+" "+rt.path, func(w http.ResponseWriter, r *http.Request) {
-			h.serve(rt, w, r, func(c *call) { c.runCommand(&op) })
-		})
+		h.mount(rt.method+" "+rt.path, rt, func(c *call) { c.runCommand(&op) })
 	}
 }
 

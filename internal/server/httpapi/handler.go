@@ -61,16 +61,16 @@ func New(opt Options) (*Handler, error) {
 		add()
 	}
 	document := sync.OnceValues(h.openAPI)
-	h.mux.HandleFunc("GET /openapi.json", func(w http.ResponseWriter, r *http.Request) {
-		h.serve(&route{path: "/openapi.json", scope: scopePublic}, w, r, func(c *call) { c.writeDocument(document()) })
-	})
+	h.mount("GET /openapi.json", &route{path: "/openapi.json", scope: scopePublic}, func(c *call) { c.writeDocument(document()) })
 	for _, prefix := range []string{"/v1/", "/hooks/"} {
-		h.mux.HandleFunc(prefix, func(w http.ResponseWriter, r *http.Request) {
-			h.serve(&route{path: prefix, scope: scopePublic}, w, r, h.noRoute)
-		})
+		h.mount(prefix, &route{path: prefix, scope: scopePublic}, h.noRoute)
 	}
 	h.mux.HandleFunc("/", h.fallback)
 	return h, nil
+}
+
+func (h *Handler) mount(pattern string, rt *route, next func(*call)) {
+	h.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(rt, w, r, next) })
 }
 
 // ServeHTTP implements http.Handler.

@@ -14,8 +14,7 @@ func (h *Handler) handshakeRoutes() {
 		"OPTIONS /hooks/{plugin}/{name}", "HEAD /hooks/{plugin}/{name}",
 	} {
 		_, path, _ := strings.Cut(pattern, " ")
-		rt := &route{path: path, scope: scopePublic}
-		h.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(rt, w, r, h.handshake) })
+		h.mount(pattern, &route{path: path, scope: scopePublic}, h.handshake)
 	}
 }
 

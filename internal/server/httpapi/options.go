@@ -66,11 +66,12 @@ type Limits struct {
 	BodyTimeout time.Duration // to read a request body
 }
 
-// Observer measures requests. *tracing.Pipeline implements it. If it has the method ObserveRejectedWebhook(webhook, reason string), that is
-// called for each rejected delivery.
+// Observer measures requests. *tracing.Pipeline implements it.
 type Observer interface {
 	// ObserveRequest is called with each request and its route pattern, and end with its status. It may replace the traceparent header.
 	ObserveRequest(r *http.Request, route string) (end func(status int))
+	// ObserveRejectedWebhook is called for each rejected delivery.
+	ObserveRejectedWebhook(webhook, reason string)
 }
 
 func (o Options) withDefaults() Options {
@@ -78,8 +79,6 @@ func (o Options) withDefaults() Options {
 	l.MaxBody, l.BodyTimeout = cmp.Or(l.MaxBody, DefaultMaxBody), cmp.Or(l.BodyTimeout, DefaultBodyTimeout)
 	l.MaxRequests, l.MaxStreams = cmp.Or(l.MaxRequests, DefaultMaxRequests), cmp.Or(l.MaxStreams, DefaultMaxStreams)
 	o.IdempotencyWindow = cmp.Or(o.IdempotencyWindow, model.DefaultIdempotencyWindow)
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	return o
 }

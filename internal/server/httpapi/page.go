@@ -40,52 +40,33 @@ func decodeCursor(cursor string) (string, error) {
 	return string(position), nil
 }
 
-// pager collects the page that follows a cursor, in the order of the items' unique keys, from items that come in any order. Because the cursor
+// pageOf returns the page that follows a cursor, in the order of the items' unique keys, from items that come in any order. Because the cursor
 // is a key and not an offset, paging misses and repeats nothing while the list changes.
-type pager[T any] struct {
-	key   func(*T) string
-	after string
-	limit int
-	items []T
-}
-
-func newPager[T any](p param.Page, key func(*T) string) (*pager[T], error) {
-	after, err := decodeCursor(p.Cursor)
-	return &pager[T]{key: key, after: after, limit: p.Limit, items: []T{}}, err
-}
-
-func (p *pager[T]) add(item T) {
-	if p.key(&item) > p.after {
-		p.items = append(p.items, item)
-	}
-	if len(p.items) > 4*p.limit {
-		p.trim()
-	}
-}
-
-// trim keeps the first items, and one more to show that the list goes on.
-func (p *pager[T]) trim() {
-	slices.SortFunc(p.items, func(a, b T) int { return strings.Compare(p.key(&a), p.key(&b)) })
-	p.items = p.items[:min(len(p.items), p.limit+1)]
-}
-
-func (p *pager[T]) page() page[T] {
-	if p.trim(); len(p.items) > p.limit {
-		return page[T]{p.items[:p.limit], encodeCursor(p.key(&p.items[p.limit-1]))}
-	}
-	return page[T]{Items: p.items}
-}
-
-// pageOf returns one page of items.
 func pageOf[T any](p param.Page, items []T, key func(*T) string) (page[T], error) {
-	pager, err := newPager(p, key)
+	after, err := decodeCursor(p.Cursor)
 	if err != nil {
 		return page[T]{}, err
 	}
-	for i := range items {
-		pager.add(items[i])
+
+	first := []T{}
+	trim := func() { // keeps one item more than the page has, to show that the list goes on
+		slices.SortFunc(first, func(a, b T) int { return strings.Compare(key(&a), key(&b)) })
+		first = first[:min(len(first), p.Limit+1)]
 	}
-	return pager.page(), nil
+	for i := range items {
+		if key(&items[i]) > after {
+			first = append(first, items[i])
+		}
+		if len(first) > 4*p.Limit {
+			trim()
+		}
+	}
+	trim()
+
+	if len(first) > p.Limit {
+		return page[T]{first[:p.Limit], encodeCursor(key(&first[p.Limit-1]))}, nil
+	}
+	return page[T]{Items: first}, nil
 }
 
 // pageAfter is pageOf for a list that can be read from a key on.

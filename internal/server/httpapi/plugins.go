@@ -75,9 +75,7 @@ func (h *Handler) pluginRoutes() {
 			return listOf(h.admin.PluginVersions(ctx, c.param("plugin")))
 		})
 	add(g, "GET"+plugin+"/trial", route{id: "getPluginTrial", summary: "Show the results of a canary or shadow", need: api.PermissionRead, scope: scopePlugin},
-		func(ctx context.Context, c *call, _ *none) (api.Trial, error) {
-			return h.admin.PluginTrial(ctx, c.param("plugin"))
-		})
+		withSegment("plugin", h.admin.PluginTrial))
 	add(g, "POST"+plugin+"/versions", route{
 		id: "deployPlugin", summary: "Upload a module and deploy it", need: api.PermissionDeploy, scope: scopePlugin, waits: true, upload: true,
 		rawBody: moduleBody, also: incomplete, description: "The first deploy to a name that a template matches creates the plugin and its queue.",

@@ -25,11 +25,6 @@ type rejection struct {
 	delivery string // its id, if it is verified
 }
 
-// rejectionObserver is an Observer that counts rejected deliveries too.
-type rejectionObserver interface {
-	ObserveRejectedWebhook(webhook, reason string)
-}
-
 // rejectionLog limits the rate of log lines.
 type rejectionLog struct {
 	mu      sync.Mutex
@@ -78,7 +73,7 @@ func (c *call) reportRejection(p *problem, err error) {
 	} else if hook := c.h.webhook(c.param("name")); hook != nil && c.param("plugin") == "" { // other names would make the series unbounded
 		key.webhook = hook.Name
 	}
-	if observer, ok := c.h.options.Observer.(rejectionObserver); ok {
+	if observer := c.h.options.Observer; observer != nil {
 		observer.ObserveRejectedWebhook(key.webhook, key.reason)
 	}
 	text, detail := "a webhook delivery was rejected", slog.String("path", fmt.Sprintf("%.100s", c.r.URL.EscapedPath()))

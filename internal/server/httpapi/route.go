@@ -2,9 +2,9 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
-	"net/http"
 	"reflect"
 	"strings"
 
@@ -74,12 +74,7 @@ type body[T any] struct{ Body T }
 // optionalBody is body for a JSON body that may be left out.
 type optionalBody[T any] struct{ Body *T }
 
-func (b *optionalBody[T]) value() T {
-	if b.Body == nil {
-		b.Body = new(T)
-	}
-	return *b.Body
-}
+func (b *optionalBody[T]) value() T { return *cmp.Or(b.Body, new(T)) }
 
 type output[T any] struct {
 	Status int
@@ -100,6 +95,11 @@ func add[I, O any](g group, pattern string, rt route, handle func(ctx context.Co
 	})
 	g.document(&rt)
 	g.routeByID[rt.id] = &rt
+}
+
+// withSegment returns the handler of a use case that takes only one segment of the path.
+func withSegment[O any](name string, useCase func(context.Context, string) (O, error)) func(context.Context, *call, *none) (O, error) {
+	return func(ctx context.Context, c *call, _ *none) (O, error) { return useCase(ctx, c.param(name)) }
 }
 
 func (g group) operation(pattern string, rt *route) huma.Operation {
@@ -131,5 +131,5 @@ func (a adapter) Handle(op *huma.Operation, handle func(huma.Context)) {
 		}
 		handle(humago.NewContext(op, r, c))
 	}
-	a.mux.HandleFunc(op.Method+" "+op.Path, func(w http.ResponseWriter, r *http.Request) { a.serve(rt, w, r, next) })
+	a.mount(op.Method+" "+op.Path, rt, next)
 }

@@ -28,15 +28,14 @@ type scheduleRequest struct {
 
 func (h *Handler) scheduleRoutes(g group) {
 	add(g, "GET /v1/schedules", route{id: "listSchedules", summary: "List schedules with their last and next runs", need: api.PermissionRead, scope: scopeHandler}, h.listSchedules)
-	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler}, h.getSchedule)
+	add(g, "GET /v1/schedules/{name}", route{id: "getSchedule", summary: "Show a schedule", need: api.PermissionRead, scope: scopeHandler},
+		withSegment("name", h.admin.Schedule))
 	add(g, "POST /v1/schedules/{name}/pause", route{id: "pauseSchedule", summary: "Pause a schedule", need: api.PermissionOperate, scope: scopeHandler}, h.pauseSchedule(true))
 	add(g, "POST /v1/schedules/{name}/resume", route{id: "resumeSchedule", summary: "Resume a schedule", need: api.PermissionOperate, scope: scopeHandler}, h.pauseSchedule(false))
 	add(g, "POST /v1/schedules/{name}/run", route{
 		id: "runSchedule", summary: "Run a schedule now", need: api.PermissionOperate, scope: scopeHandler,
 		description: "Each request sends one run, even if the schedule is paused. Its next run stays.",
-	}, func(ctx context.Context, c *call, _ *none) (api.ScheduleRun, error) {
-		return h.admin.RunSchedule(ctx, c.param("name"))
-	})
+	}, withSegment("name", h.admin.RunSchedule))
 	add(g, "PUT /v1/schedules/{name}", route{
 		id: "setSchedule", summary: "Create or replace a run-time schedule", need: api.PermissionManage, scope: scopeHandler,
 		description: "The next run stays as long as cron and time_zone do. The name of a config file's schedule gets 409.",
@@ -45,9 +44,7 @@ func (h *Handler) scheduleRoutes(g group) {
 	add(g, "DELETE /v1/schedules/{name}", route{
 		id: "deleteSchedule", summary: "Delete a run-time schedule", need: api.PermissionManage, scope: scopeHandler,
 		description: "The name of a config file's schedule gets 409.",
-	}, func(ctx context.Context, c *call, _ *none) (api.DefinitionRemoved, error) {
-		return h.admin.DeleteSchedule(ctx, c.param("name"))
-	})
+	}, withSegment("name", h.admin.DeleteSchedule))
 }
 
 func (h *Handler) listSchedules(ctx context.Context, _ *call, in *schedulesInput) (page[api.Schedule], error) {
@@ -93,10 +90,6 @@ func (r *scheduleRequest) message(text []byte) (broker.Outgoing, error) {
 		}
 	}
 	return (&api.MessageInput{Properties: exact.Properties, PropertyTypes: r.PropertyTypes}).Outgoing()
-}
-
-func (h *Handler) getSchedule(ctx context.Context, c *call, _ *none) (api.Schedule, error) {
-	return h.admin.Schedule(ctx, c.param("name"))
 }
 
 func (h *Handler) pauseSchedule(paused bool) func(context.Context, *call, *none) (api.DefinitionRemoved, error) {

@@ -26,14 +26,6 @@ func (d *Duration) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Or returns the duration, or otherwise if the request has none.
-func (d Duration) Or(otherwise time.Duration) time.Duration {
-	if d.Set {
-		return d.Value
-	}
-	return otherwise
-}
-
 // Rate is a number of messages per second, written as 50, 50/s or 100/m.
 type Rate struct{ PerSecond float64 }
 

@@ -130,17 +130,25 @@ func webhookOf(w *config.Webhook) httpapi.Webhook {
 	return hook
 }
 
+// readSecret also adds the secret to the redactor.
+func (s *Server) readSecret(f *config.File, source config.Secret) (string, error) {
+	secret, err := deploy.ReadSecret(f, source, s.opt.Getenv)
+	if err == nil {
+		s.opt.Redactor.Add(secret)
+	}
+	return secret, err
+}
+
 func (s *Server) readWebhookSecrets(f *config.File, i int) (secrets []string, err error) {
 	w := &f.Webhooks[i]
 	for _, source := range []*config.Secret{w.Secret, w.PreviousSecret} {
 		if source == nil {
 			continue
 		}
-		secret, err := deploy.ReadSecret(f, *source, s.opt.Getenv)
+		secret, err := s.readSecret(f, *source)
 		if err != nil {
 			return nil, f.Refuse(fmt.Errorf("the secret of webhook %s %w", w.Name, err), "webhooks", i, "secret")
 		}
-		s.opt.Redactor.Add(secret)
 		secrets = append(secrets, secret)
 	}
 	return secrets, nil

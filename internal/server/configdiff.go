@@ -2,6 +2,7 @@ package server
 
 import (
 	"hash/maphash"
+	"maps"
 	"os"
 	"reflect"
 	"slices"
@@ -72,10 +73,7 @@ func diffConfigs(old, next loadedConfig) configDiff {
 		}
 		delete(unmatched, p.Name)
 	}
-	for name := range unmatched {
-		d.removed = append(d.removed, name)
-	}
-	slices.Sort(d.removed)
+	d.removed = slices.Sorted(maps.Keys(unmatched))
 	for _, pair := range [][2]*config.File{{old.file, next.file}, {next.file, old.file}} {
 		for _, t := range pair[0].PluginTemplates {
 			isSame := func(other config.PluginTemplate) bool { return other.Name == t.Name && reflect.DeepEqual(other, t) }

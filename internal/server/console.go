@@ -43,11 +43,10 @@ func (s *Server) signOnOptions(f *config.File, stated *config.OIDC) (opt *consol
 		return opt, nil
 	}
 	opt.ClientSecret = func() (string, error) {
-		secret, err := deploy.ReadSecret(f, *stated.ClientSecret, s.opt.Getenv)
+		secret, err := s.readSecret(f, *stated.ClientSecret)
 		if err != nil {
 			return "", f.Refuse(fmt.Errorf("client_secret %w", err), "host", "console", "oidc", "client_secret")
 		}
-		s.opt.Redactor.Add(secret)
 		return secret, nil
 	}
 	_, err = opt.ClientSecret()

@@ -9,15 +9,8 @@ const fenceReviewInterval = 10 * time.Second
 
 // reviewFences withdraws the databases that no host uses any more from the recovery fence, and logs those that hold queues back already.
 func (s *Server) reviewFences(ctx context.Context) {
-	tick := time.NewTicker(fenceReviewInterval)
-	defer tick.Stop()
 	var logged map[string]bool
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for tick := time.Tick(fenceReviewInterval); awaitTick(ctx, tick); {
 		holds, _ := s.broker.Fences().Withdraw(ctx) // other tasks log an outage
 		stuck := map[string]bool{}
 		for _, hold := range holds {

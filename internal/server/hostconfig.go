@@ -42,10 +42,7 @@ func (s *Server) drain() time.Duration {
 }
 
 func (s *Server) configuredLease() time.Duration {
-	if d := s.opt.Config.Host.Lease; d != nil && *d != 0 {
-		return time.Duration(*d)
-	}
-	return model.DefaultLease
+	return cmp.Or(time.Duration(stated(s.opt.Config.Host.Lease)), model.DefaultLease)
 }
 
 // lease returns the lease of the host. A value outside the advised range is only a warning.

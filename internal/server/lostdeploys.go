@@ -157,8 +157,5 @@ func (s *Server) publishLostDeploys(ctx context.Context, hasGrown bool) {
 	for _, name := range names[:min(len(names), reportedLosses)] {
 		losses.First = append(losses.First, s.deploys.lost[name])
 	}
-	s.settings.mu.Lock()
-	s.settings.report.LostDeploys = losses
-	s.settings.mu.Unlock()
-	s.sendSettings(ctx)
+	s.updateSettings(ctx, func(r *hostsettings.Report) { r.LostDeploys = losses })
 }

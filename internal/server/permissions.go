@@ -44,12 +44,10 @@ func (s *Server) awaitCredentials(ctx context.Context, grace time.Duration) bool
 	s.log.Error("Redis rejects the credentials; rereading them until it accepts them", slog.String("at_most", grace.String()))
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	for {
-		if !sleep.For(ctx, credentialsPoll) {
-			return false
-		}
+	for sleep.For(ctx, credentialsPoll) {
 		if s.reconnect(ctx) == nil {
 			return true
 		}
 	}
+	return false
 }

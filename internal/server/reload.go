@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"parley/internal/config/hostsettings"
 	"parley/internal/hidden/inclient"
 )
 
@@ -35,7 +36,7 @@ func (s *Server) reload(ctx context.Context, reconnect bool) (err error) {
 	s.plugins.ReloadKeys(ctx)    // a new plugin may be signed with a new key
 	fileErr := s.reloadFile(ctx) // before the secrets, because those of a removed plugin may be gone
 	if fileErr != nil {
-		s.publishFailedReload(ctx)
+		s.updateSettings(ctx, func(r *hostsettings.Report) { r.ReloadFailed = true }) // until the next publishSettings
 		s.log.Error("the config file was not reloaded; nothing of it was applied", slog.String("error", s.opt.Redactor.Redact(fileErr.Error())))
 	}
 	if err = errors.Join(err, s.resources.reloadSecrets(), s.reloadWebhookSecrets(s.running.file), s.reloadTemplates(ctx)); err != nil {

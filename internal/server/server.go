@@ -87,11 +87,10 @@ type Server struct {
 // In a namespace of an earlier release, it waits until that release has stopped, and migrates the data first.
 // Messages are handled from Run on. ctx bounds only the start-up.
 func Open(ctx context.Context, opt Options) (*Server, error) {
-	s := &Server{opt: opt.withDefaults(), hasConfig: opt.Config != nil, records: tracing.NewLogHandler()}
+	s := &Server{opt: opt.withDefaults(), hasConfig: opt.Config != nil, mayConnect: true, records: tracing.NewLogHandler()}
 	s.log = slog.New(slog.NewMultiHandler(s.opt.Logger.Handler(), s.records))
 	s.life, s.endLife = context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, s.endLife)()
-	s.mayConnect = true
 	for _, step := range []func(context.Context) error{
 		s.prepareReloads, s.listen, s.listenAPI, s.load, s.connect, s.checkEnvironment, s.checkQueues, s.openDatabases, s.compile, s.claimName,
 		s.startTelemetry, s.newHost, s.startTemplates, s.newAPI, s.migrate, s.apply, s.announce,
@@ -182,8 +181,8 @@ func (s *Server) announce(ctx context.Context) error {
 	s.telemetry.Watch(s.plugins.Monitors)
 	s.telemetry.WatchPools(s.pools)
 	s.publishSettings(ctx, s.opt.Config)
-	s.callRoll()
 	if !s.opt.NoHeartbeat { // a hidden host takes no part, and acts on every wake-up
+		s.settings.heardInRollCall = s.broker.RollCall(s.life, s.opt.Name)
 		s.placement.Join(ctx)
 		s.tasks = append(s.tasks, s.placement.Run)
 	}
@@ -226,6 +225,16 @@ func (s *Server) Run(ctx context.Context) error {
 		return denied
 	}
 	return err
+}
+
+// awaitTick reports false if ctx ends before the next tick.
+func awaitTick(ctx context.Context, tick <-chan time.Time) bool {
+	select {
+	case <-tick:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // Close frees a server that will not be run. To stop a running one, end the context of Run.

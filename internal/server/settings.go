@@ -27,7 +27,7 @@ type publishedSettings struct {
 
 	definitions string // the digest of those that the host has applied last
 
-	heardInRollCall func() []string
+	heardInRollCall func() []string // the hosts that run beside this one
 }
 
 // checkEnvironment keeps a host from applying its file to the namespace of another environment, and from taking its messages.
@@ -53,19 +53,18 @@ func (s *Server) publishSettings(ctx context.Context, f *config.File) {
 	report.ZoneRules = cronspec.Rules()
 	// That of the start, so that hosts which reload a file with new environments can be restarted into one of them, one by one.
 	report.Environment = hostsettings.EnvironmentOf(s.opt.Config)
-	s.settings.mu.Lock()
-	report.Started, report.Peers = cmp.Or(s.settings.report.Started, time.Now()), s.settings.report.Peers
-	report.LostDeploys, report.AwaitRoom = s.settings.report.LostDeploys, s.settings.report.AwaitRoom
-	report.Definitions = s.settings.definitions
-	s.settings.report = report
-	s.settings.mu.Unlock()
-	s.sendSettings(ctx)
+	s.updateSettings(ctx, func(current *hostsettings.Report) {
+		report.Started, report.Peers = cmp.Or(current.Started, time.Now()), current.Peers
+		report.LostDeploys, report.AwaitRoom = current.LostDeploys, current.AwaitRoom
+		report.Definitions = s.settings.definitions
+		*current = report
+	})
 }
 
-// publishFailedReload marks the settings until the next publishSettings.
-func (s *Server) publishFailedReload(ctx context.Context) {
+// updateSettings changes the report under its lock, and sends it.
+func (s *Server) updateSettings(ctx context.Context, change func(*hostsettings.Report)) {
 	s.settings.mu.Lock()
-	s.settings.report.ReloadFailed = true
+	change(&s.settings.report)
 	s.settings.mu.Unlock()
 	s.sendSettings(ctx)
 }
@@ -84,25 +83,12 @@ func (s *Server) sendSettings(ctx context.Context) {
 }
 
 func (s *Server) renewSettings(ctx context.Context) {
-	tick := time.NewTicker(settingsInterval)
-	defer tick.Stop()
-	for isFirst := true; ; isFirst = false {
-		select {
-		case <-tick.C:
-			if isFirst {
-				s.notePeers(ctx)
-			}
-			s.sendSettings(ctx)
-		case <-ctx.Done():
-			return
+	tick := time.Tick(settingsInterval)
+	for isFirst := true; awaitTick(ctx, tick); isFirst = false {
+		if isFirst {
+			s.notePeers(ctx)
 		}
-	}
-}
-
-// callRoll finds out which hosts run beside this one.
-func (s *Server) callRoll() {
-	if !s.opt.NoHeartbeat {
-		s.settings.heardInRollCall = s.broker.RollCall(s.life, s.opt.Name)
+		s.sendSettings(ctx)
 	}
 }
 

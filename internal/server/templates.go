@@ -22,13 +22,7 @@ import (
 
 // readTemplates reads the secrets and keys of the templates of f.
 func (s *Server) readTemplates(f *config.File) (set templates.Set, err error) {
-	readKey := func(source config.Secret) (string, error) {
-		text, err := deploy.ReadSecret(f, source, s.opt.Getenv)
-		if err == nil {
-			s.opt.Redactor.Add(text)
-		}
-		return text, err
-	}
+	readKey := func(source config.Secret) (string, error) { return s.readSecret(f, source) }
 	for i := range f.PluginTemplates {
 		entry := &f.PluginTemplates[i]
 		t := &templates.Template{File: f, Index: i}
@@ -64,14 +58,7 @@ func (s *Server) startTemplates(context.Context) error {
 
 // reportLackOfRoom publishes which plugins wait for memory, at most once a second, until ctx ends.
 func (s *Server) reportLackOfRoom(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for tick := time.Tick(time.Second); awaitTick(ctx, tick); {
 		names := stated(s.templateHost.AwaitRoom.Load())
 		s.settings.mu.Lock()
 		hasChanged := !slices.Equal(names, s.settings.report.AwaitRoom)
@@ -90,10 +77,7 @@ func (s *Server) reloadTemplates(ctx context.Context) error {
 		return err
 	}
 	s.serveTemplates(set)
-	s.settings.mu.Lock()
-	s.settings.report.Templates = s.describeTemplates()
-	s.settings.mu.Unlock()
-	s.sendSettings(ctx)
+	s.updateSettings(ctx, func(r *hostsettings.Report) { r.Templates = s.describeTemplates() })
 	select {
 	case s.resealNow <- struct{}{}:
 	default:

@@ -73,15 +73,8 @@ type watcher struct {
 
 func (w *watcher) run(ctx context.Context) {
 	w.s.log.Info("watching the config file", slog.Int("files", len(w.loaded)))
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
 	var previous fileStates
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for tick := time.Tick(watchInterval); awaitTick(ctx, tick); {
 		now := statFiles(w.s.watchedFiles())
 		switch {
 		case !now.equal(previous): // a write may be under way

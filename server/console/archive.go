@@ -21,11 +21,7 @@ type archivePage struct {
 	HasFailed bool
 }
 
-func showArchive(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showArchive(v *visit, s *snapshot) (err error) {
 	p := archivePage{Queue: v.Param("queue")}
 	for _, q := range v.visibleQueues(s) {
 		if q.Archive || q.Name == p.Queue {
@@ -62,11 +58,7 @@ func (v *visit) transcript() (api.Transcript, error) {
 	})
 }
 
-func showTranscript(v *visit) error {
-	transcript, err := v.transcript()
-	if err != nil {
-		return err
-	}
+func showTranscript(v *visit, transcript api.Transcript) error {
 	return v.render("transcript", "conversations", "Archived conversation", transcriptPage{transcript, v.bodiesOf(transcript.Messages)})
 }
 
@@ -91,11 +83,7 @@ func (v *visit) archiveURL(handle string) string {
 	return ""
 }
 
-func downloadArchivedBody(v *visit) error {
-	transcript, err := v.transcript()
-	if err != nil {
-		return err
-	}
+func downloadArchivedBody(v *visit, transcript api.Transcript) error {
 	row, err := strconv.Atoi(v.Param("row"))
 	if err != nil || row < 0 || row >= len(transcript.Messages) {
 		return broker.ErrUnknownMessage.With("this page of the conversation has no such message")

@@ -148,11 +148,7 @@ type bulkActionsPage struct {
 	Unchecked  int
 }
 
-func showBulkActions(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showBulkActions(v *visit, s *snapshot) (err error) {
 	var p bulkActionsPage
 	if p.Actions, err = v.admin.BulkActions(v.ctx); err != nil {
 		return err

@@ -58,11 +58,7 @@ func (v *visit) addJobs(rows []conversationRow) {
 	}
 }
 
-func showConversations(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showConversations(v *visit, s *snapshot) error {
 	var p conversationsPage
 	list := conversationList{index: map[string]int{}}
 	wanted := min(v.pageNumber(), maxConversationPages)*pageSize + 1

@@ -79,20 +79,8 @@ func (v *visit) renderEditor(p *editorPage) error {
 	return v.render("edit", "deadletters", fmt.Sprintf("Edit message %d", p.SequenceNumber), p)
 }
 
-func showEditor(v *visit) error {
-	p, err := v.openEditor()
-	if err != nil {
-		return err
-	}
-	return v.renderEditor(p)
-}
-
 // editMessage shows the diff of the form's content, and applies it once the user has confirmed exactly that content.
-func editMessage(v *visit) error {
-	p, err := v.openEditor()
-	if err != nil {
-		return err
-	}
+func editMessage(v *visit, p *editorPage) error {
 	if v.Param("action") == "indent" {
 		indented, ok := view.IndentJSON(p.Text)
 		if !ok {

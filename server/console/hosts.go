@@ -51,11 +51,7 @@ func (v *visit) monitorRows(s *snapshot, h *api.Host) (rows []*monitorRow) {
 
 const maxDifferences = 20
 
-func showHosts(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showHosts(v *visit, s *snapshot) error {
 	hosts := v.visibleHosts(s)
 	p := hostsPage{Hosts: len(hosts)}
 	for _, h := range hosts {

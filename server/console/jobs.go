@@ -30,6 +30,8 @@ func (v *visit) requestedJob() api.JobRef {
 	return api.JobRef{Queue: v.Param("name"), ID: v.Param("id"), UID: v.Param("uid")}
 }
 
+func (v *visit) job() (api.Job, error) { return v.admin.Job(v.ctx, v.requestedJob()) }
+
 func showJob(v *visit) error {
 	ref := v.requestedJob()
 	job, err := v.admin.JobWithSteps(v.ctx, ref)
@@ -62,22 +64,14 @@ func showJob(v *visit) error {
 	return v.render("job", "jobs", fmt.Sprintf("Job %s of %s", job.ID, job.Queue), p)
 }
 
-func downloadResult(v *visit) error {
-	job, err := v.admin.Job(v.ctx, v.requestedJob())
-	if err != nil {
-		return err
-	}
+func downloadResult(v *visit, job api.Job) error {
 	if job.Stored.Result == nil {
 		return broker.ErrJobStatus.With("the job is %s, and has no result", job.Status)
 	}
 	return v.attach("result.bin", job.Stored.Result)
 }
 
-func downloadInput(v *visit) error {
-	job, err := v.admin.Job(v.ctx, v.requestedJob())
-	if err != nil {
-		return err
-	}
+func downloadInput(v *visit, job api.Job) error {
 	if unread, _ := jobview.SplitWarnings(&job); unread != "" {
 		return broker.ErrDatabaseUnreachable.With("%s", unread)
 	} else if !*job.InputKept {

@@ -10,11 +10,7 @@ import (
 	"parley/server/console/internal/view"
 )
 
-func showMap(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showMap(v *visit, s *snapshot) error {
 	schedules, err := v.admin.Schedules(v.ctx)
 	if err != nil {
 		return err

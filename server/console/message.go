@@ -123,10 +123,7 @@ func downloadBody(v *visit) error {
 	if err != nil {
 		return err
 	}
-	v.w.Header().Set("Content-Type", "application/octet-stream")
-	v.w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="message-%d.bin"`, m.SequenceNumber))
-	_, _ = v.w.Write(m.Bytes()) // the browser has gone
-	return nil
+	return v.attach(fmt.Sprintf("message-%d.bin", m.SequenceNumber), m.Bytes())
 }
 
 func deadLetterMessage(v *visit) error {

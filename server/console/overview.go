@@ -41,11 +41,7 @@ type overview struct {
 	Table                   queueTable
 }
 
-func showOverview(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showOverview(v *visit, s *snapshot) error {
 	rows := v.visibleQueues(s)
 	slices.SortStableFunc(rows, byTrouble)
 	o := overview{Queues: len(rows), Hosts: len(v.visibleHosts(s))}

@@ -30,12 +30,8 @@ type pluginPage struct {
 	Usage              []api.PluginUsage
 }
 
-func showPlugin(v *visit) error {
+func showPlugin(v *visit, s *snapshot) error {
 	name := v.Param("name")
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
 	found, err := v.admin.SearchPlugins(v.ctx, api.PluginQuery{Name: name, Limit: 1})
 	if err != nil {
 		return err

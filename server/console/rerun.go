@@ -73,11 +73,7 @@ func (v *visit) renderRerun(p *rerunPage) error {
 	return v.render("rerun", "jobs", "Rerun job "+p.ID, p)
 }
 
-func confirmRerun(v *visit) error {
-	job, err := v.admin.Job(v.ctx, v.requestedJob())
-	if err != nil {
-		return err
-	}
+func confirmRerun(v *visit, job api.Job) error {
 	p, err := v.planRerun(job)
 	if err != nil {
 		return err
@@ -92,7 +88,7 @@ func rerunJob(v *visit) error {
 			return err
 		}
 	}
-	old, err := v.admin.Job(v.ctx, v.requestedJob())
+	old, err := v.job()
 	if err != nil {
 		return err
 	}

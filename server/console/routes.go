@@ -25,18 +25,18 @@ var routes = []route{
 	{"GET " + sso.CallbackPath, public, finishSignOn},
 	{"POST /logout", reader, logout},
 
-	{"GET /{$}", reader, showOverview},
+	{"GET /{$}", reader, with((*visit).snapshot, showOverview)},
 	{"GET /queues", reader, showQueues},
-	{"GET /map", reader, showMap},
+	{"GET /map", reader, with((*visit).snapshot, showMap)},
 	{"GET /queue", reader, showQueue},
 	{"POST /queue/status", operator, setQueueStatus},
 	{"POST /queue/send", writer, sendMessage},
 	{"GET /queue/jobs", reader, showJobs},
 	{"GET /queue/job", reader, showJob},
-	{"GET /queue/job/result", reader, downloadResult},
-	{"GET /queue/job/input", reader, downloadInput},
+	{"GET /queue/job/result", reader, with((*visit).job, downloadResult)},
+	{"GET /queue/job/input", reader, with((*visit).job, downloadInput)},
 	{"GET /queue/job/output", reader, readJobOutput},
-	{"GET /queue/job/rerun", operator, confirmRerun},
+	{"GET /queue/job/rerun", operator, with((*visit).job, confirmRerun)},
 	{"POST /queue/job/rerun", operator, rerunJob},
 	{"POST /queue/job/cancel", operator, cancelJob},
 	{"POST /queue/job/retry", operator, retryJob},
@@ -48,8 +48,8 @@ var routes = []route{
 	{"GET /message", reader, showMessage},
 	{"GET /message/body", reader, downloadBody},
 	{"POST /message/deadletter", operator, deadLetterMessage},
-	{"GET /message/edit", writer, showEditor},
-	{"POST /message/edit", writer, editMessage},
+	{"GET /message/edit", writer, with((*visit).openEditor, (*visit).renderEditor)},
+	{"POST /message/edit", writer, with((*visit).openEditor, editMessage)},
 
 	{"GET /deadletters", reader, showDeadLetters},
 	{"GET /deadletters/export", reader, exportDeadLetters},
@@ -58,38 +58,49 @@ var routes = []route{
 	{"POST /deadletters/resubmit", operator, startResubmit},
 	{"GET /deadletters/purge", writer, confirmPurge},
 	{"POST /deadletters/purge", writer, startPurge},
-	{"GET /jobs", reader, showBulkActions},
+	{"GET /jobs", reader, with((*visit).snapshot, showBulkActions)},
 	{"GET /job", reader, showBulkAction},
 	{"POST /job/cancel", operator, cancelBulk},
 	{"POST /job/resume", operator, resumeBulk},
 
-	{"GET /conversations", reader, showConversations},
+	{"GET /conversations", reader, with((*visit).snapshot, showConversations)},
 	{"GET /conversation", reader, showConversation},
 	{"GET /conversation/body", reader, downloadRetainedBody},
 	{"POST /conversation/end", operator, endConversation},
-	{"GET /archive", reader, showArchive},
-	{"GET /archive/conversation", reader, showTranscript},
-	{"GET /archive/body", reader, downloadArchivedBody},
+	{"GET /archive", reader, with((*visit).snapshot, showArchive)},
+	{"GET /archive/conversation", reader, with((*visit).transcript, showTranscript)},
+	{"GET /archive/body", reader, with((*visit).transcript, downloadArchivedBody)},
 	{"GET /schedules", reader, showSchedules},
 	{"POST /schedule/pause", operator, pauseSchedule},
 	{"POST /schedule/run", operator, runSchedule},
-	{"GET /topics", reader, showTopics},
+	{"GET /topics", reader, with((*visit).snapshot, showTopics)},
 	{"GET /topic", reader, showTopic},
 	{"GET /plugins", reader, showPlugins},
-	{"GET /plugin", reader, showPlugin},
+	{"GET /plugin", reader, with((*visit).snapshot, showPlugin)},
 	{"GET /plugin/logs", reader, showPluginLogs},
 	{"POST /plugin/promote", writer, promotePlugin},
 	{"POST /plugin/rollback", writer, rollBackPlugin},
 	{"POST /plugin/plan", writer, setPlan},
 	{"GET /plugin/try", writer, showTestRun},
 	{"POST /plugin/try", writer, tryPlugin},
-	{"GET /hosts", reader, showHosts},
+	{"GET /hosts", reader, with((*visit).snapshot, showHosts)},
 	{"GET /memory", reader, showMemory},
 	{"GET /events", reader, showEvents},
 	{"GET /trace", reader, showTrace},
 	{"POST /trace/search", reader, controlTrace},
 
 	{"GET /", reader, func(*visit) error { return broker.ErrUnknownEntity.With("the console has no such page") }},
+}
+
+// with passes serve the result of load, unless that fails.
+func with[T any](load func(*visit) (T, error), serve func(*visit, T) error) func(*visit) error {
+	return func(v *visit) error {
+		loaded, err := load(v)
+		if err != nil {
+			return err
+		}
+		return serve(v, loaded)
+	}
 }
 
 // Limits of a request.

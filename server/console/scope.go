@@ -52,13 +52,7 @@ func (v *visit) snapshot() (*snapshot, error) {
 
 // visibleQueues returns the queues and subscriptions in the user's scope, in a slice of its own.
 func (v *visit) visibleQueues(s *snapshot) []*queueRow {
-	var rows []*queueRow
-	for _, q := range s.queues {
-		if !q.IsTopic() && v.Sees(q.Name) {
-			rows = append(rows, q)
-		}
-	}
-	return rows
+	return slices.DeleteFunc(slices.Clone(s.queues), func(q *queueRow) bool { return q.IsTopic() || !v.Sees(q.Name) })
 }
 
 // visibleHosts returns the hosts with their monitors of queues in the user's scope.

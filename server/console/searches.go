@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -79,11 +80,9 @@ func (s *search[R]) outdated(version string) bool {
 // get returns the search for key, and starts it if there is none. While an outdated result is refreshed, it is still returned.
 func (c *searches[R]) get(b *background, key, version string, run searchFunc[R]) (R, searchState) {
 	latest := c.touch(b, key, version, run)
-	patience := time.NewTimer(searchPatience)
-	defer patience.Stop()
 	select {
 	case <-latest.done:
-	case <-patience.C:
+	case <-time.After(searchPatience):
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,10 +123,7 @@ func (c *searches[R]) touch(b *background, key, version string, run searchFunc[R
 	if slot.refresh == nil && slot.shown.outdated(version) {
 		slot.refresh = startSearch(b, version, run)
 	}
-	latest := slot.shown
-	if slot.refresh != nil {
-		latest = slot.refresh
-	}
+	latest := cmp.Or(slot.refresh, slot.shown)
 	if latest.state().Running {
 		latest.idle.Reset(searchAbandoned)
 	}

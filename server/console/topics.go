@@ -18,11 +18,7 @@ type topicsPage struct {
 	Pager  pager
 }
 
-func showTopics(v *visit) error {
-	s, err := v.snapshot()
-	if err != nil {
-		return err
-	}
+func showTopics(v *visit, s *snapshot) error {
 	var rows []*topicRow
 	byName := map[string]*topicRow{}
 	for _, q := range s.queues { // a topic sorts before its subscriptions

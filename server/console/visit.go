@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -165,12 +166,7 @@ func (v *visit) pageNumber() int {
 // matchesSearch reports whether one of the names contains the page's search text.
 func (v *visit) matchesSearch(names ...string) bool {
 	wanted := strings.ToLower(strings.TrimSpace(v.Param("q")))
-	for _, name := range names {
-		if wanted == "" || strings.Contains(strings.ToLower(name), wanted) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(strings.ToLower(name), wanted) })
 }
 
 // cookieName includes the port, because browsers share cookies among all ports of a host.

@@ -34,7 +34,6 @@ func Funcs() template.FuncMap {
 		"entity":    func(path string) string { return broker.ParsePath(path).Entity },
 		"elapsed":   elapsed,
 		"seconds":   english.Seconds,
-		"size":      english.Bytes,
 		"firstLine": func(text string) string { return english.Truncate(strings.SplitN(text, "\n", 2)[0], 240) },
 		"preview":   Preview,
 		"tone":      func(status string) string { return tones[status] },

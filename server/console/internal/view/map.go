@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -67,10 +68,7 @@ func (t *Map) Add(kind string, n *Node) *Node {
 	if t.byKey == nil {
 		t.byKey = map[string]*Node{}
 	}
-	if n.Label == "" {
-		n.Label = n.Name
-	}
-	n.kind, n.Label, n.Detail = kind, ellipsis(n.Label, maxLabelRunes), ellipsis(n.Detail, maxLabelRunes+6)
+	n.kind, n.Label, n.Detail = kind, ellipsis(cmp.Or(n.Label, n.Name), maxLabelRunes), ellipsis(n.Detail, maxLabelRunes+6)
 	t.all, t.byKey[kind+" "+n.Name] = append(t.all, n), n
 	return n
 }

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"log/slog"
 	"slices"
 	"strings"
@@ -306,12 +307,7 @@ func (at *attempt) emitSends(s *span, start, end time.Time) {
 }
 
 // operation names the handler action that produced the message.
-func (s *send) operation() string {
-	if s.kind == "" {
-		return "send"
-	}
-	return s.kind
-}
+func (s *send) operation() string { return cmp.Or(s.kind, "send") }
 
 // attributes returns the attributes of s's span. A timer is not a message yet; it produces one later.
 func (s *send) attributes() []attribute.KeyValue {

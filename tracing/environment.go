@@ -177,7 +177,15 @@ func (e environment) endpoint(signal string, otlp *endpoint) *endpoint {
 	if protocol == "http/json" && signal != signalTraces {
 		e.ignored(from, protocol, "grpc or http/protobuf for "+signal+"; using http/protobuf")
 	}
-	return to.speaking(protocol, func() { e.ignored(from, protocol, "grpc, http/protobuf or http/json") })
+	own := *to // the signals share otlp
+	switch protocol {
+	case "":
+	case "grpc", "http/protobuf", "http/json": // the exporter itself tells the last two apart
+		own.grpc = protocol == "grpc"
+	default:
+		e.ignored(from, protocol, "grpc, http/protobuf or http/json")
+	}
+	return &own
 }
 
 // withScheme completes a gRPC endpoint given as HOST:PORT. OTLP says that it uses TLS unless OTEL_EXPORTER_OTLP_INSECURE is true.
@@ -189,19 +197,4 @@ func (e environment) withScheme(signal, endpoint string) string {
 		return "grpc://" + endpoint
 	}
 	return "grpcs://" + endpoint
-}
-
-// speaking returns e with the named protocol; "" keeps its own. It calls bad for an unsupported one.
-func (e *endpoint) speaking(protocol string, bad func()) *endpoint {
-	c := *e
-	switch protocol {
-	case "":
-	case "grpc":
-		c.grpc = true
-	case "http/protobuf", "http/json": // the exporter itself tells these apart
-		c.grpc = false
-	default:
-		bad()
-	}
-	return &c
 }

@@ -55,11 +55,7 @@ func (m *metrics) namesOf(queues []model.QueueMeasures) map[string]bool {
 func (f *family[T]) forget(isDeleted func(queue string) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for key, s := range f.all {
-		if queue, _ := s.set.Value(attr.Destination); isDeleted(queue.AsString()) {
-			delete(f.all, key)
-		}
-	}
+	maps.DeleteFunc(f.all, func(_ attribute.Distinct, s series[T]) bool { return isDeleted(textIn(s.set, attr.Destination)) })
 }
 
 const maxVersionsPerQueue = 8
@@ -70,8 +66,7 @@ func (f *family[T]) ofVersion(attributes ...attribute.KeyValue) T {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if _, isKnown := f.all[set.Equivalent()]; !isKnown {
-		queue, _ := set.Value(attr.Destination)
-		f.makeRoomIn(queue)
+		f.makeRoomIn(textIn(set, attr.Destination))
 	}
 	s := f.seriesOf(set)
 	f.uses++
@@ -80,10 +75,10 @@ func (f *family[T]) ofVersion(attributes ...attribute.KeyValue) T {
 	return s.value
 }
 
-func (f *family[T]) makeRoomIn(queue attribute.Value) {
+func (f *family[T]) makeRoomIn(queue string) {
 	var own []series[T]
 	for _, s := range f.all {
-		if other, _ := s.set.Value(attr.Destination); other.AsString() == queue.AsString() {
+		if textIn(s.set, attr.Destination) == queue {
 			own = append(own, s)
 		}
 	}

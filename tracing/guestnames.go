@@ -23,9 +23,8 @@ const guestPrefix = guestScope + "."
 // reservedPrefixes begin the names of the host's metrics, and of those that Prometheus and its client add.
 var reservedPrefixes = sync.OnceValue(func() []string {
 	all := []string{"parley_", "messaging_", "process_", "go_", "otel_", "promhttp_", "scrape_", "target_info_", "up_", "alerts_"}
-	names := reflect.ValueOf(metricNames)
-	for i := range names.NumField() {
-		all = append(all, underscored(names.Field(i).String())+"_")
+	for _, name := range reflect.ValueOf(metricNames).Fields() {
+		all = append(all, underscored(name.String())+"_")
 	}
 	return all
 })

@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"log/slog"
 	"slices"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -22,16 +21,7 @@ func logEvent(line *model.LogLine) sdktrace.Event {
 		if slices.ContainsFunc(all, func(taken attribute.KeyValue) bool { return taken.Key == key }) {
 			key = "fields." + key
 		}
-		switch field.Value.Kind() {
-		case slog.KindInt64:
-			all = append(all, key.Int64(field.Value.Int64()))
-		case slog.KindFloat64:
-			all = append(all, key.Float64(field.Value.Float64()))
-		case slog.KindBool:
-			all = append(all, key.Bool(field.Value.Bool()))
-		default:
-			all = append(all, key.String(clean(field.Value.String())))
-		}
+		all = append(all, logAttribute(key, field.Value))
 	}
 	return sdktrace.Event{Name: "log", Time: line.Time, Attributes: all}
 }

@@ -140,12 +140,7 @@ func (l *logs) end(ctx context.Context) error {
 		return nil // the provider is the caller's
 	}
 	l.waiting.close()
-	select {
-	case <-l.pipe.ended:
-	case <-ctx.Done():
-		l.t.abandon()
-		<-l.pipe.ended // returns soon, since nothing is exported any more
-	}
+	<-l.pipe.ended // Shutdown abandons the export when ctx ends
 	var errs []error
 	for range len(l.exporters) {
 		errs = append(errs, (<-l.exporters).Shutdown(ctx))
@@ -245,13 +240,17 @@ func appendAttr(all []attribute.KeyValue, group string, a slog.Attr) []attribute
 	if known, ok := lineNames[key]; ok {
 		key = known
 	}
+	return append(all, logAttribute(key, v))
+}
+
+func logAttribute(key attribute.Key, v slog.Value) attribute.KeyValue {
 	switch v.Kind() {
 	case slog.KindInt64:
-		return append(all, key.Int64(v.Int64()))
+		return key.Int64(v.Int64())
 	case slog.KindBool:
-		return append(all, key.Bool(v.Bool()))
+		return key.Bool(v.Bool())
 	case slog.KindFloat64:
-		return append(all, key.Float64(v.Float64()))
+		return key.Float64(v.Float64())
 	}
-	return append(all, key.String(clean(v.String())))
+	return key.String(clean(v.String()))
 }

@@ -30,10 +30,8 @@ type metrics struct {
 
 	reloadFailed  atomic.Bool
 	pools         atomic.Pointer[func() []model.PoolInfo]
+	monitors      atomic.Pointer[func() []host.MonitorInfo]
 	missingQueues map[string]bool // see forgetDeletedQueues
-
-	mu       sync.Mutex // guards monitors
-	monitors func() []host.MonitorInfo
 }
 
 // attemptKey says which series an attempt adds to.
@@ -237,18 +235,13 @@ func (t *Pipeline) Watch(monitors func() []host.MonitorInfo) {
 		m.seriesOf(attemptKey{queue: i.Queue, plugin: i.Plugin, outcome: outcomes[model.Committed]})
 	}
 	m.totals.begin(t.life)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.monitors = monitors
+	m.monitors.Store(&monitors)
 }
 
 // watched returns the state of the monitors, or nil before Watch.
 func (m *metrics) watched() []host.MonitorInfo {
-	m.mu.Lock()
-	monitors := m.monitors
-	m.mu.Unlock()
-	if monitors == nil {
-		return nil
+	if monitors := m.monitors.Load(); monitors != nil {
+		return (*monitors)()
 	}
-	return monitors()
+	return nil
 }

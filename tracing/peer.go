@@ -1,6 +1,8 @@
 package tracing
 
 import (
+	"cmp"
+
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/internal/model"
@@ -38,12 +40,7 @@ func peerOf(e *model.Effect, u *model.Unit, effects []model.Effect) peer {
 }
 
 // address is what a step records: the handle, or else the queue.
-func (p peer) address() string {
-	if p.conversation != "" {
-		return p.conversation
-	}
-	return p.destination
-}
+func (p peer) address() string { return cmp.Or(p.conversation, p.destination) }
 
 // service is the far service of a conversation, or "".
 func (p peer) service() string {

@@ -55,15 +55,11 @@ func (p *pipe[T]) run() {
 		case <-p.due:
 			p.flush()
 		case <-p.stop:
-			for {
-				select {
-				case i := <-p.items:
-					p.add(i)
-				default:
-					p.flush()
-					return
-				}
+			for len(p.items) > 0 {
+				p.add(<-p.items)
 			}
+			p.flush()
+			return
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package tracing
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -97,13 +98,10 @@ func (p *production) End(r model.Receipt, err error) {
 
 // messageID returns the message's id, or "" for a batch.
 func (p *production) messageID() string {
-	switch {
-	case p.count > 1:
+	if p.count > 1 {
 		return ""
-	case p.receipt.MessageID != "":
-		return p.receipt.MessageID
 	}
-	return p.message
+	return cmp.Or(p.receipt.MessageID, p.message)
 }
 
 // emit makes the span.

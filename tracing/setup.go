@@ -261,7 +261,7 @@ func (t *Pipeline) Shutdown(ctx context.Context) error {
 	t.once.Do(func() {
 		if t.abandon != nil {
 			defer t.abandon()
-			defer context.AfterFunc(ctx, t.abandon)()
+			defer context.AfterFunc(ctx, t.abandon)() // then the pipes end soon, since nothing is exported any more
 			close(t.stop)
 		}
 		if t.page != nil {
@@ -292,14 +292,10 @@ func (t *Pipeline) Shutdown(ctx context.Context) error {
 func (t *Pipeline) endSpans(ctx context.Context) error {
 	t.jobs.close()
 	if t.steps != nil { // first, because a slow collector may use up the time
-		t.endSteps(ctx)
+		t.waitingSteps.close()
+		<-t.steps.ended
 	}
-	select {
-	case <-t.pipe.ended:
-	case <-ctx.Done():
-		t.abandon()
-		<-t.pipe.ended // returns soon, since nothing is exported any more
-	}
+	<-t.pipe.ended
 	var errs []error
 	if t.otlp != nil {
 		errs = append(errs, t.otlp.Stop(ctx))

@@ -88,17 +88,6 @@ func (at *attempt) isPlainCommit() bool {
 // stepper is an operation that is recorded as a trail step.
 type stepper interface{ step() broker.Step }
 
-// endSteps flushes the queued steps.
-func (t *Pipeline) endSteps(ctx context.Context) {
-	t.waitingSteps.close()
-	select {
-	case <-t.steps.ended:
-	case <-ctx.Done():
-		t.abandon()
-		<-t.steps.ended
-	}
-}
-
 // kept reports whether the attempt is recorded for parley trace, as it always is if it did not consume all its messages, or follows one that did not commit.
 func (at *attempt) kept() bool {
 	c := at.settled.Consequence

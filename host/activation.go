@@ -61,32 +61,30 @@ type activation struct {
 func (a *activation) wake(probe bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.mayStart() {
-		return
-	}
-	for _, r := range a.readers {
-		if r.hasFreeSlot.Load() && !r.stopping {
-			r.wake()
-			return
-		}
-	}
-	a.startReader(probe)
+	a.wakeExcept(nil, probe)
 }
 
 // wakeAnother wakes a reader other than r, because r has no free slot or left messages waiting.
 func (a *activation) wakeAnother(r *readerControl) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.mayStart() || r.stopping {
+	if !r.stopping {
+		a.wakeExcept(r, false)
+	}
+}
+
+// wakeExcept is wake for a caller that holds mu. It passes over except, which may be nil.
+func (a *activation) wakeExcept(except *readerControl, probe bool) {
+	if !a.mayStart() {
 		return
 	}
-	for _, o := range a.readers {
-		if o != r && !o.stopping && o.hasFreeSlot.Load() {
-			o.wake()
+	for _, r := range a.readers {
+		if r != except && !r.stopping && r.hasFreeSlot.Load() {
+			r.woken.send()
 			return
 		}
 	}
-	a.startReader(false)
+	a.startReader(probe)
 }
 
 // endBatchWait has the readers run the messages that they hold for a batch.
@@ -95,7 +93,7 @@ func (a *activation) endBatchWait() {
 	defer a.mu.Unlock()
 	for _, r := range a.readers {
 		r.isHurried.Store(true)
-		r.wake()
+		r.woken.send()
 	}
 }
 
@@ -174,13 +172,8 @@ func (a *activation) removed(r *readerControl) (left int) {
 // rebalance redistributes the slots after a change of max_queue_readers. Once the readers from before the change have closed, those that got fewer
 // slots than they wanted open again. The caller holds mu.
 func (a *activation) rebalance() {
-	if !a.rebalancing {
+	if !a.rebalancing || slices.ContainsFunc(a.readers, func(r *readerControl) bool { return r.stopping }) {
 		return
-	}
-	for _, r := range a.readers {
-		if r.stopping {
-			return
-		}
 	}
 	a.rebalancing = false
 	for _, r := range a.readers {

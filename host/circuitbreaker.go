@@ -41,14 +41,6 @@ func (b *circuitBreaker) open() bool {
 // state identifies the latest opening, for attemptEnded. It is 0 if the last attempt had no fault.
 func (b *circuitBreaker) state() int64 { return b.openUntil.Load() }
 
-// retryAt returns when the plugin is tried again, or the zero time when the last attempt had no fault.
-func (b *circuitBreaker) retryAt() time.Time {
-	if until := b.openUntil.Load(); until != 0 {
-		return b.base.Add(time.Duration(until))
-	}
-	return time.Time{}
-}
-
 // nextPause returns how long the breaker stays open after fault.
 func (b *circuitBreaker) nextPause(fault error) time.Duration {
 	first, last := noAnswerFirst, noAnswerLast
@@ -117,9 +109,12 @@ func (b *circuitBreaker) forgetFault() {
 	b.log.clearError()
 }
 
-// lastFault returns the fault of the last attempt, or "", and when the plugin is tried again.
+// lastFault returns the fault of the last attempt and when the plugin is tried again, or zero values if it had none.
 func (b *circuitBreaker) lastFault() (string, time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.fault, b.retryAt()
+	if until := b.openUntil.Load(); until != 0 {
+		return b.fault, b.base.Add(time.Duration(until))
+	}
+	return "", time.Time{}
 }

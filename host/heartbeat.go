@@ -36,7 +36,7 @@ type heartbeat struct {
 	monitors  func() []MonitorInfo
 	amend     func(*model.MonitorReport) // Config.Report
 	log       *slog.Logger
-	requested chan struct{} // capacity 1
+	requested signal
 
 	mu         sync.Mutex                     // guards the fields below
 	published  map[string]model.MonitorReport // by queue
@@ -44,13 +44,6 @@ type heartbeat struct {
 	lastResync time.Time
 	lastSent   time.Time
 	failing    bool // the last attempt failed and was logged
-}
-
-func (b *heartbeat) request() {
-	select {
-	case b.requested <- struct{}{}:
-	default:
-	}
 }
 
 // start publishes until stop is called, which also unregisters the host. It outlives ctx because a draining host still holds messages.
@@ -72,12 +65,11 @@ func (b *heartbeat) start(ctx context.Context) (stop func()) {
 }
 
 func (b *heartbeat) run(ctx context.Context) {
-	tick := time.NewTicker(heartbeatInterval)
-	defer tick.Stop()
+	tick := time.Tick(heartbeatInterval)
 	for {
 		b.publish(ctx, time.Now())
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-b.requested:
 		case <-ctx.Done():
 			return
@@ -160,9 +152,4 @@ func newMonitorReport(i *MonitorInfo) model.MonitorReport {
 }
 
 // asStored truncates t to the stored precision, so that an unchanged report compares equal.
-func asStored(t time.Time) time.Time {
-	if t.IsZero() {
-		return t
-	}
-	return t.UTC().Truncate(time.Second)
-}
+func asStored(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }

@@ -10,11 +10,10 @@ import (
 
 // recordHistory competes with the other hosts for each sample of the traffic history, until ctx ends.
 func recordHistory(ctx context.Context, history model.History, log *slog.Logger) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	tick := time.Tick(time.Second)
 	for {
 		select {
-		case <-tick.C:
+		case <-tick:
 		case <-ctx.Done():
 			return
 		}

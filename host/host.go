@@ -210,7 +210,7 @@ func (h *Host) Heartbeat(ctx context.Context) {
 }
 
 // RequestHeartbeat has a running host publish its changes now instead of at the next interval. It never blocks.
-func (h *Host) RequestHeartbeat() { h.heartbeat.request() }
+func (h *Host) RequestHeartbeat() { h.heartbeat.requested.send() }
 
 func (h *Host) monitor(queue string) (*monitor, error) {
 	m, ok := h.monitorOf(queue)

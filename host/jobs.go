@@ -127,9 +127,6 @@ func (r *runningJobs) setProgress(job *jobAttempt, progress []byte) {
 func (r *runningJobs) started(job *jobAttempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.attempts == nil {
-		r.attempts = map[*jobAttempt]struct{}{}
-	}
 	r.attempts[job] = struct{}{}
 	if !r.beating {
 		r.beating = true
@@ -156,9 +153,7 @@ func (r *runningJobs) ended(job *jobAttempt) {
 
 // beat runs for as long as each heartbeat finds a running job.
 func (r *runningJobs) beat() {
-	tick := time.NewTicker(jobHeartbeat)
-	defer tick.Stop()
-	for range tick.C {
+	for range time.Tick(jobHeartbeat) {
 		r.mu.Lock()
 		running := slices.Collect(maps.Keys(r.attempts))
 		r.beating = len(running) > 0

@@ -16,7 +16,7 @@ func (h *Host) listen(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		h.limitedLog.write(slog.LevelError, "wakes", 1, "wake-ups were interrupted", slog.Any("error", err))
+		h.limitedLog.write(slog.LevelError, "wakes", "wake-ups were interrupted", slog.Any("error", err))
 		if !sleep.For(ctx, pauses.pause()) {
 			return
 		}

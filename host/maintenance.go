@@ -25,8 +25,8 @@ type maintenance struct {
 	onUnknownQueue func()
 	log            *rateLimitedLog
 
-	rescheduled chan struct{} // capacity 1: nextPass moved earlier
-	idlePasses  int           // consecutive passes that did nothing although work was reported due
+	rescheduled signal // nextPass moved earlier
+	idlePasses  int    // consecutive passes that did nothing although work was reported due
 
 	mu       sync.Mutex // guards nextPass
 	nextPass time.Time  // by this host's clock
@@ -36,16 +36,10 @@ type maintenance struct {
 func (m *maintenance) dueAt(at time.Time) {
 	local := m.clock.local(at)
 	m.mu.Lock()
-	closer := local.Before(m.nextPass)
-	if closer {
+	defer m.mu.Unlock()
+	if local.Before(m.nextPass) {
 		m.nextPass = local
-	}
-	m.mu.Unlock()
-	if closer {
-		select {
-		case m.rescheduled <- struct{}{}:
-		default:
-		}
+		m.rescheduled.send()
 	}
 }
 
@@ -68,8 +62,6 @@ func (m *maintenance) run(ctx context.Context) {
 	if m.broker == nil {
 		return
 	}
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	var last time.Time
 	var pauses backoff
 	for {
@@ -77,13 +69,10 @@ func (m *maintenance) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-m.rescheduled:
-			timer.Reset(m.untilNext(last))
-			continue
-		case <-timer.C:
+		case <-time.After(m.untilNext(last)):
+			m.pass(ctx, &pauses)
+			last = time.Now()
 		}
-		m.pass(ctx, &pauses)
-		last = time.Now()
-		timer.Reset(m.untilNext(last))
 	}
 }
 
@@ -100,7 +89,7 @@ func (m *maintenance) pass(ctx context.Context, pauses *backoff) {
 		if errors.Is(err, broker.ErrUnknownEntity) {
 			m.onUnknownQueue()
 		}
-		m.log.write(slog.LevelError, "keep", 1, "maintenance failed", slog.Any("error", err))
+		m.log.write(slog.LevelError, "keep", "maintenance failed", slog.Any("error", err))
 		m.schedule(time.Now().Add(pauses.pause()))
 	}
 }

@@ -15,9 +15,9 @@ type monitor struct {
 	plugin      currentPlugin
 	database    Database
 
-	activation activation
-	attempts   attempts
-	reporter   reporter
+	activation
+	attempts attempts
+	reporter reporter
 
 	// Several of those parts use these.
 	breaker   circuitBreaker
@@ -29,16 +29,6 @@ type monitor struct {
 	count     *counters // a reload passes it on, like backoffs
 	backoffs  *backoffWatcher
 }
-
-func (m *monitor) wake(probe bool)         { m.activation.wake(probe) }
-func (m *monitor) idle() bool              { return m.activation.idle() }
-func (m *monitor) pause(paused bool)       { m.activation.pause(paused) }
-func (m *monitor) maxSlots() int           { return m.activation.maxSlots() }
-func (m *monitor) setMax(slots int)        { m.activation.setMax(slots) }
-func (m *monitor) claimFreedSlots()        { m.activation.claimFreedSlots() }
-func (m *monitor) endBatchWait()           { m.activation.endBatchWait() }
-func (m *monitor) drain()                  { m.activation.drain() }
-func (m *monitor) remove(onDrained func()) { m.activation.remove(onDrained) }
 
 func (m *monitor) hasDatabase() bool { return m.database != nil }
 

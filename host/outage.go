@@ -66,9 +66,6 @@ func (w *backoffWatcher) watchOne(reader model.OutageReader, unit model.Backoff,
 	if !known && len(w.units) >= maxWatchedBackoffs {
 		return
 	}
-	if w.units == nil {
-		w.units = map[model.Backoff]watchedBackoff{}
-	}
 	w.units[unit], w.reader = watchedBackoff{f.recovered, postponedAt.Add(pause), time.Now().Add(pause), before.shortenedAt}, reader
 	if !w.polling {
 		w.polling = true

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -63,15 +65,8 @@ func (l *outcomeLog) first(plugin *pluginLog, o loggedOutcome) bool {
 
 // run writes summaries until ctx ends. The caller must summarize outcomes that come later.
 func (l *outcomeLog) run(ctx context.Context) {
-	tick := time.NewTicker(outcomeInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			l.summarize()
-		}
+	for sleep.For(ctx, outcomeInterval) {
+		l.summarize()
 	}
 }
 

@@ -11,6 +11,14 @@ type Bounded interface {
 	MaxAttempts() int
 }
 
+// maxAttempts returns 0 for a Runner that is not Bounded.
+func maxAttempts(r Runner) int {
+	if bounded, ok := r.(Bounded); ok {
+		return bounded.MaxAttempts()
+	}
+	return 0
+}
+
 // pace says how much the readers of a plugin should fetch, from what the plugin is and how its attempts have gone. It outlives those readers.
 type pace struct {
 	plugin      *currentPlugin
@@ -58,11 +66,7 @@ func (p *pace) runLength() int {
 
 // affordable returns how many slots a reader should ask for: all that it wants, or its part of what fits in memory.
 func (p *pace) affordable(wanted int) int {
-	bounded, ok := p.plugin.Load().runner.(Bounded)
-	if !ok {
-		return wanted
-	}
-	if fit := bounded.MaxAttempts(); fit > 0 {
+	if fit := maxAttempts(p.plugin.Load().runner); fit > 0 {
 		return min(wanted, max(fit/maxReadersPerQueue, 1))
 	}
 	return wanted

@@ -27,7 +27,7 @@ func (l *pluginLog) write(level slog.Level, text string, attrs ...slog.Attr) {
 
 // writeLimited logs at most one line of a kind each second.
 func (l *pluginLog) writeLimited(level slog.Level, kind, text string, attrs ...slog.Attr) {
-	l.limited.write(level, kind+" "+l.queue, 1, text, l.named(attrs)...)
+	l.limited.write(level, kind+" "+l.queue, text, l.named(attrs)...)
 }
 
 // failed counts an error and logs it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,8 +32,8 @@ type poller struct {
 	onUnknownQueue func()
 	log            *rateLimitedLog
 
-	requests    chan struct{}      // capacity 1: poll every queue now
-	rescheduled chan struct{}      // capacity 1: scheduled has grown
+	requests    signal             // poll every queue now
+	rescheduled signal             // scheduled has grown
 	turns       map[*monitor]int64 // how many turns the readers of each monitor had made at the last poll
 
 	mu        sync.Mutex // guards scheduled
@@ -40,22 +41,14 @@ type poller struct {
 }
 
 // pollNow has every queue polled. It never blocks.
-func (p *poller) pollNow() {
-	select {
-	case p.requests <- struct{}{}:
-	default:
-	}
-}
+func (p *poller) pollNow() { p.requests.send() }
 
 // schedule arranges to wake m at next: after a backoff, or when the limit may leave it a slot.
 func (p *poller) schedule(m *monitor, next wakeUp) {
 	p.mu.Lock()
 	p.scheduled[m] = next
 	p.mu.Unlock()
-	select {
-	case p.rescheduled <- struct{}{}:
-	default:
-	}
+	p.rescheduled.send()
 }
 
 // run polls until ctx ends.
@@ -66,18 +59,15 @@ func (p *poller) run(ctx context.Context) {
 		}
 	}
 	p.poll(ctx)
-	tick := time.NewTicker(p.interval)
-	defer tick.Stop()
-	soon := time.NewTimer(time.Hour)
-	defer soon.Stop()
+	tick := time.Tick(p.interval)
 	for {
-		soon.Reset(p.wakeScheduled(ctx, time.Now()))
+		untilNext := p.wakeScheduled(ctx, time.Now())
 		select {
 		case <-ctx.Done():
 			return
-		case <-soon.C:
+		case <-time.After(untilNext):
 		case <-p.rescheduled:
-		case <-tick.C:
+		case <-tick:
 			p.poll(ctx)
 		case <-p.requests:
 			p.poll(ctx)
@@ -112,17 +102,17 @@ func (p *poller) wakeScheduled(ctx context.Context, now time.Time) time.Duration
 }
 
 // poll checks the idle queues.
-func (p *poller) poll(ctx context.Context) { p.wakeThoseWithWork(ctx, p.idleMonitors()) }
+func (p *poller) poll(ctx context.Context) { p.wakeThoseWithWork(ctx, p.idleQueues()) }
 
 // pollReady checks queues that became ready. The broker's notification may have been lost, and a waiting reader may close before it polls
 // again.
 func (p *poller) pollReady(ctx context.Context, queues []string) {
-	var idle []*monitor
+	var idle []string
 	for _, q := range queues {
 		switch m, ok := p.monitorOf(q); {
 		case !ok:
 		case m.idle():
-			idle = append(idle, m)
+			idle = append(idle, q)
 		default:
 			m.wake(true)
 		}
@@ -130,17 +120,17 @@ func (p *poller) pollReady(ctx context.Context, queues []string) {
 	p.wakeThoseWithWork(ctx, idle)
 }
 
-// idleMonitors returns the monitors without a reader. It wakes a monitor whose readers made no turn since the last poll, since their handlers
+// idleQueues returns the queues without a reader. It wakes a monitor whose readers made no turn since the last poll, since their handlers
 // take long and the queue has gone unchecked.
-func (p *poller) idleMonitors() []*monitor {
+func (p *poller) idleQueues() []string {
 	monitors, lastTurns := p.monitors(), p.turns
 	p.turns = make(map[*monitor]int64, len(lastTurns))
-	idle := make([]*monitor, 0, len(monitors))
+	idle := make([]string, 0, len(monitors))
 	now := time.Now()
 	for _, m := range monitors {
 		m.trimInstances(now)
 		if m.idle() {
-			idle = append(idle, m)
+			idle = append(idle, m.queue)
 			continue
 		}
 		turns := m.turns()
@@ -152,16 +142,12 @@ func (p *poller) idleMonitors() []*monitor {
 	return idle
 }
 
-// wakeThoseWithWork wakes the idle monitors whose queues have work.
-func (p *poller) wakeThoseWithWork(ctx context.Context, idle []*monitor) {
-	queues := make([]string, 0, min(len(idle), sweepChunk))
-	for len(idle) > 0 && ctx.Err() == nil {
-		n := min(len(idle), sweepChunk)
-		queues = queues[:0]
-		for _, m := range idle[:n] {
-			queues = append(queues, m.queue)
+// wakeThoseWithWork wakes the monitors of the idle queues that have work.
+func (p *poller) wakeThoseWithWork(ctx context.Context, idle []string) {
+	for queues := range slices.Chunk(idle, sweepChunk) {
+		if ctx.Err() != nil {
+			return
 		}
-		idle = idle[n:]
 		p.sweep(ctx, queues)
 	}
 }
@@ -179,6 +165,6 @@ func (p *poller) sweep(ctx context.Context, queues []string) {
 	if errors.Is(err, broker.ErrUnknownEntity) {
 		p.onUnknownQueue()
 	} else if err != nil && ctx.Err() == nil {
-		p.log.write(slog.LevelError, "sweep", 1, "failed to poll idle queues", slog.Any("error", err))
+		p.log.write(slog.LevelError, "sweep", "failed to poll idle queues", slog.Any("error", err))
 	}
 }

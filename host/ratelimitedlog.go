@@ -7,32 +7,30 @@ import (
 	"time"
 )
 
-// rateLimitedLog writes at most a number of lines a second for each key. The next line after that says how many it left out.
+// rateLimitedLog writes at most one line a second for each key. The next line after that says how many it left out.
 type rateLimitedLog struct {
 	log *slog.Logger
 
 	mu   sync.Mutex // guards keys
-	keys map[string]*lineQuota
+	keys map[string]lastLine
 }
 
-// lineQuota counts one key's log lines in the current second.
-type lineQuota struct {
-	since   time.Time
-	used    int
-	skipped int
+type lastLine struct {
+	at      time.Time
+	skipped int // lines since then
 }
 
 func newRateLimitedLog(log *slog.Logger) *rateLimitedLog {
-	return &rateLimitedLog{log: log, keys: make(map[string]*lineQuota)}
+	return &rateLimitedLog{log: log, keys: make(map[string]lastLine)}
 }
 
-// write logs msg unless perSecond lines of key were logged in the second before.
-func (l *rateLimitedLog) write(level slog.Level, key string, perSecond int, msg string, attrs ...slog.Attr) {
+// write logs msg unless a line of key was logged in the second before.
+func (l *rateLimitedLog) write(level slog.Level, key, msg string, attrs ...slog.Attr) {
 	ctx := context.Background()
 	if !l.log.Enabled(ctx, level) {
 		return
 	}
-	skipped, ok := l.take(key, perSecond)
+	skipped, ok := l.take(key)
 	if !ok {
 		return
 	}
@@ -42,24 +40,16 @@ func (l *rateLimitedLog) write(level slog.Level, key string, perSecond int, msg 
 	l.log.LogAttrs(ctx, level, msg, attrs...)
 }
 
-// take uses one line of key. It returns how many were left out before, and false when none is left.
-func (l *rateLimitedLog) take(key string, perSecond int) (skipped int, ok bool) {
+// take reports whether a line of key may be logged now, and how many were left out before it.
+func (l *rateLimitedLog) take(key string) (skipped int, ok bool) {
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	q := l.keys[key]
-	if q == nil {
-		q = &lineQuota{since: now}
-		l.keys[key] = q
-	}
-	if now.Sub(q.since) >= time.Second {
-		q.since, q.used = now, 0
-	}
-	if q.used >= perSecond {
-		q.skipped++
+	last := l.keys[key]
+	if now.Sub(last.at) < time.Second {
+		l.keys[key] = lastLine{last.at, last.skipped + 1}
 		return 0, false
 	}
-	q.used++
-	skipped, q.skipped = q.skipped, 0
-	return skipped, true
+	l.keys[key] = lastLine{at: now}
+	return last.skipped, true
 }

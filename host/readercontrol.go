@@ -9,7 +9,7 @@ import (
 type readerControl struct {
 	wantedSlots int
 	probe       bool          // close at once when the queue is empty
-	woken       chan struct{} // capacity 1: there may be work
+	woken       signal        // there may be work
 	retired     chan struct{} // closed by retire
 
 	hasFreeSlot  atomic.Bool // wake-ups go to such a reader
@@ -22,7 +22,7 @@ type readerControl struct {
 }
 
 func newReaderControl(wanted int, probe bool) *readerControl {
-	r := &readerControl{wantedSlots: wanted, probe: probe, woken: make(chan struct{}, 1), retired: make(chan struct{})}
+	r := &readerControl{wantedSlots: wanted, probe: probe, woken: newSignal(), retired: make(chan struct{})}
 	r.hasFreeSlot.Store(true)
 	return r
 }
@@ -46,14 +46,6 @@ const (
 	phaseIdle                   // its last receive was empty
 )
 
-// wake tells r that there may be work. It never blocks.
-func (r *readerControl) wake() {
-	select {
-	case r.woken <- struct{}{}:
-	default:
-	}
-}
-
 // retire makes r finish its running units, release the rest, and close. The caller holds activation's mu.
 func (r *readerControl) retire() {
 	if r.stopping {
@@ -65,10 +57,8 @@ func (r *readerControl) retire() {
 
 // pause waits for d, and reports false when r was retired meanwhile.
 func (r *readerControl) pause(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-r.retired:
 		return false

@@ -76,8 +76,9 @@ func (r *reporter) settled(rd model.Reader, f *finished, res *model.SettleResult
 	case model.Released:
 	default:
 		r.logFailure(&f.settlement, res)
-		r.refused(&f.settlement, res)
-		r.recordRefusal(f, res)
+		if res.Consequence == model.Refused {
+			r.refused(f, res.Err)
+		}
 		if r.failures != nil && f.span == nil {
 			r.failures.Failed(r.unobserved(rd, f), &f.settlement, settled)
 		}
@@ -139,18 +140,14 @@ func (r *reporter) leaseLost(rd model.Reader, units int) {
 	}
 }
 
-// refused reports a rejected commit to the plugin, unless the cause was only a conflict with another reader.
-func (r *reporter) refused(s *model.Settlement, res *model.SettleResult) {
-	if res.Consequence == model.Refused && !errors.Is(res.Err, broker.ErrGroupLocked) {
-		r.plugin.Load().commitRejected(s)
+// refused corrects the trial and the record of an attempt whose commit the broker rejected.
+func (r *reporter) refused(f *finished, why error) {
+	if !errors.Is(why, broker.ErrGroupLocked) { // a conflict with another reader says nothing about the version
+		r.plugin.Load().commitRejected(&f.settlement)
 	}
-}
-
-// recordRefusal corrects the record of an attempt whose commit the broker rejected.
-func (r *reporter) recordRefusal(f *finished, res *model.SettleResult) {
-	if r.recorder != nil && res.Consequence == model.Refused {
+	if r.recorder != nil {
 		inv := Invocation{Queue: r.queue, Unit: f.settlement.Unit, Attempt: attemptNumber(f.settlement.Unit), Digest: f.digest}
-		r.recorder.Refused(&inv, &Result{Settlement: f.settlement, Logs: f.logs}, res.Err)
+		r.recorder.Refused(&inv, &Result{Settlement: f.settlement, Logs: f.logs}, why)
 	}
 }
 

@@ -17,16 +17,11 @@ type restorer struct {
 	onRestored func()
 	log        *slog.Logger
 	limitedLog *rateLimitedLog
-	requests   chan struct{} // capacity 1
+	requests   signal
 }
 
 // request asks for the entities to be restored. It never blocks.
-func (r *restorer) request() {
-	select {
-	case r.requests <- struct{}{}:
-	default:
-	}
-}
+func (r *restorer) request() { r.requests.send() }
 
 // run restores on request until ctx ends, at most once a second.
 func (r *restorer) run(ctx context.Context) {
@@ -54,6 +49,6 @@ func (r *restorer) restore(ctx context.Context) {
 		r.log.Warn("entities were missing in the broker and have been recreated")
 		r.onRestored()
 	case ctx.Err() == nil:
-		r.limitedLog.write(slog.LevelError, "restore", 1, "entities are missing in the broker and could not be recreated", slog.Any("error", err))
+		r.limitedLog.write(slog.LevelError, "restore", "entities are missing in the broker and could not be recreated", slog.Any("error", err))
 	}
 }

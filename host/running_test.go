@@ -2,6 +2,7 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"strings"
 	"sync"
@@ -130,7 +131,7 @@ func (r *running) until(limit time.Duration, what string, cond func() bool) {
 // one is a configuration of one plugin on queue q.
 func one(p PluginConfig) func(*Config) {
 	return func(c *Config) {
-		p.Queue, p.Name = orDefault(p.Queue, "q"), orDefault(p.Name, "p")
+		p.Queue, p.Name = cmp.Or(p.Queue, "q"), cmp.Or(p.Name, "p")
 		c.Plugins = []PluginConfig{p}
 	}
 }

@@ -13,8 +13,8 @@ type slots struct {
 	tasks   *taskGroup
 	run     func(slot int, u *model.Unit) finished
 	latency *latencyEstimate
-	signal  chan struct{} // capacity 1: the notifyOn condition was met
-	base    time.Time     // origin of slot.began; reading only the monotonic clock costs half as much
+	signal  signal    // the notifyOn condition was met
+	base    time.Time // origin of slot.began; reading only the monotonic clock costs half as much
 
 	mu         sync.Mutex // guards everything below
 	work       sync.Cond  // signalled when queue grows, or closed
@@ -74,7 +74,7 @@ const (
 )
 
 func newSlots(tasks *taskGroup, n int, latency *latencyEstimate, run func(slot int, u *model.Unit) finished) *slots {
-	s := &slots{tasks: tasks, run: run, latency: latency, signal: make(chan struct{}, 1), base: time.Now(), slots: make([]slot, n), open: n}
+	s := &slots{tasks: tasks, run: run, latency: latency, signal: newSignal(), base: time.Now(), slots: make([]slot, n), open: n}
 	s.work.L = &s.mu
 	return s
 }
@@ -128,10 +128,7 @@ func (s *slots) notify() {
 		return
 	}
 	s.notifyOn = never
-	select {
-	case s.signal <- struct{}{}:
-	default:
-	}
+	s.signal.send()
 }
 
 // slotCounts is what decide needs to know of the slots.

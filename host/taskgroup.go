@@ -21,12 +21,10 @@ func (g *taskGroup) wait(limit time.Duration) bool {
 		g.wg.Wait()
 		close(ended)
 	}()
-	late := time.NewTimer(limit)
-	defer late.Stop()
 	select {
 	case <-ended:
 		return true
-	case <-late.C:
+	case <-time.After(limit):
 		return false
 	}
 }

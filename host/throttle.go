@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,11 +57,9 @@ func (t *throttle) admit(ctx context.Context, retired <-chan struct{}) (counted,
 func (t *throttle) withdraw(admitted chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for i, w := range t.waiting {
-		if w == admitted {
-			t.waiting = append(t.waiting[:i], t.waiting[i+1:]...)
-			return
-		}
+	if i := slices.Index(t.waiting, admitted); i >= 0 {
+		t.waiting = slices.Delete(t.waiting, i, i+1)
+		return
 	}
 	t.running--
 	t.admitWaiting()

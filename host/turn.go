@@ -16,11 +16,14 @@ func (d *delivery) turn() (end ending, over bool, err error) {
 	defer cancel()
 	start := time.Now()
 	reply, err := d.rd.Turn(ctx, d.req)
-	if err != nil {
-		if end, over, err = endingOf(err); end == endFailed {
-			d.log.fetchFailed(err)
-		}
-		return end, over, err
+	switch {
+	case errors.Is(err, broker.ErrLockLost):
+		return endLost, true, err
+	case errors.Is(err, broker.ErrQueueDisabled):
+		return endOff, true, nil
+	case err != nil:
+		d.log.fetchFailed(err)
+		return endFailed, true, err
 	}
 	d.log.fetched()
 	now := time.Now()
@@ -35,17 +38,6 @@ func (d *delivery) turn() (end ending, over bool, err error) {
 	expected, _ := d.latency.expected()
 	d.state.batchEnd = now.Add(batchWindow + min(time.Duration(countUnits(reply.Units))*expected, batchExtension))
 	return 0, false, nil
-}
-
-// endingOf says how a session ends after a turn failed with err.
-func endingOf(err error) (ending, bool, error) {
-	switch {
-	case errors.Is(err, broker.ErrLockLost):
-		return endLost, true, err
-	case errors.Is(err, broker.ErrQueueDisabled):
-		return endOff, true, nil
-	}
-	return endFailed, true, err
 }
 
 func (d *delivery) buildRequest() {

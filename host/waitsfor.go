@@ -16,11 +16,7 @@ func waitsFor(database Database, p *plugin, running, maxReaders int) string {
 	if database != nil && database.WaitingForConnection() {
 		return bottleneck.Connections
 	}
-	bounded, ok := p.runner.(Bounded)
-	if !ok {
-		return ""
-	}
-	fit := bounded.MaxAttempts()
+	fit := maxAttempts(p.runner)
 	affordable := max(fit-fit%maxReadersPerQueue, 1) // each reader gets an equal part
 	if fit > 0 && affordable < maxReaders && running >= affordable {
 		return bottleneck.MemoryIsFull

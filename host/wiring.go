@@ -38,8 +38,6 @@ func newHost(cfg Config) *Host {
 	return h
 }
 
-func newSignal() chan struct{} { return make(chan struct{}, 1) }
-
 // newMonitor assembles the parts for one plugin. before is the monitor that it replaces, or nil.
 func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 	m := &monitor{name: p.Name, queue: p.Queue, database: p.Database}
@@ -47,7 +45,7 @@ func (h *Host) newMonitor(p *PluginConfig, before *monitor) *monitor {
 	if before != nil && before.name == p.Name {
 		m.count, m.backoffs = before.count, before.backoffs
 	} else {
-		m.count, m.backoffs = new(counters), &backoffWatcher{life: &h.life, callTimeout: h.cfg.Lease, log: m.log}
+		m.count, m.backoffs = new(counters), &backoffWatcher{life: &h.life, callTimeout: h.cfg.Lease, log: m.log, units: map[model.Backoff]watchedBackoff{}}
 	}
 	m.log.errors = &m.count.errors
 	m.plugin.Store(newPlugin(p.Runner).noteLoad(nil))
@@ -83,7 +81,7 @@ func (h *Host) wireAttempts(m *monitor, p *PluginConfig, recorder Recorder) {
 
 		template:       Invocation{Queue: p.Queue, Now: h.cfg.Now, Effects: h.cfg.Readers, Namespace: h.cfg.Namespace, Recorder: recorder, TracePaths: p.TracePaths},
 		workflows:      workflow.Engine{Store: h.cfg.Readers, Warn: h.cfg.Log.Warn},
-		jobs:           &runningJobs{broker: h.cfg.Readers, queue: p.Queue, tasks: &h.tasks, log: m.log},
+		jobs:           &runningJobs{broker: h.cfg.Readers, queue: p.Queue, tasks: &h.tasks, log: m.log, attempts: map[*jobAttempt]struct{}{}},
 		outages:        outagePolicy{maxPostponement: p.MaxPostponement, maxUnanswered: p.MaxUnanswered, failWhenUnavailable: p.FailWhenUnavailable, log: m.log},
 		onInstanceLost: func() { m.instances.requestSpare(h.spares) },
 	}

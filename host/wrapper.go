@@ -58,12 +58,7 @@ func (w Wrapper) CloseUnused(idle time.Duration) {
 }
 
 // MaxAttempts implements Bounded by delegating to the current version.
-func (w Wrapper) MaxAttempts() int {
-	if r, ok := w[0].(Bounded); ok {
-		return r.MaxAttempts()
-	}
-	return 0
-}
+func (w Wrapper) MaxAttempts() int { return maxAttempts(w[0]) }
 
 // Version implements Versioned by delegating to the first runner.
 func (w Wrapper) Version(inv *Invocation) string {

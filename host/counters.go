@@ -61,12 +61,8 @@ type MonitorInfo struct {
 	Window        int  // maximum units prefetched per slot, derived from measured latency
 	UnitTime      time.Duration
 	Waiting       int64 // ready messages at the last settle-and-fetch call
-	Idle, Busy    int   // instances of the plugin; 0 when the runner keeps none
-	SparesMade    int64 // spare instances created to replace ones that attempts lost
-	SparesTaken   int64 // spare instances that an attempt then used
 
-	Compilation *model.Compilation // of the plugin's module; nil before that, and when the runner compiles nothing
-	Inspection  *Inspection        // nil when the runner is not Inspected
+	Inspection // zero when the runner is not Inspected
 
 	ReadersStarted int64
 	ReadersStopped int64

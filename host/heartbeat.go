@@ -136,17 +136,14 @@ func newMonitorReport(i *MonitorInfo) model.MonitorReport {
 		DeadLettered: s[model.DeadLettered], Lost: s[model.Lost], Postponed: s[model.Postponed],
 		Recess: i.Fault, RecessEnds: i.RetryAt, LastError: i.LastError, LastActivated: i.LastActivated, LastEmpty: i.LastEmpty,
 		Instances: i.Idle + i.Busy, WaitsFor: i.waitsFor, FetchError: i.fetchError,
+		InstanceMemory: i.Memory, Limits: i.Limits, Warning: i.Warning, DefaultBudget: i.DefaultBudget, Waste: i.Waste,
 	}
-	if state := i.Inspection; state != nil {
-		m.InstanceMemory, m.Limits, m.Warning = state.Memory, state.Limits, state.Warning
-		m.DefaultBudget, m.Waste = state.DefaultBudget, state.Waste
-		if i.waitsFor == bottleneck.Memory || i.waitsFor == bottleneck.MemoryIsFull {
-			m.MemoryHolders = state.MemoryHolders
-		}
-		if len(state.Breakers) > 0 {
-			text, _ := json.Marshal(state.Breakers) // strings, numbers and recent times always encode
-			m.Breakers = string(text)
-		}
+	if i.waitsFor == bottleneck.Memory || i.waitsFor == bottleneck.MemoryIsFull {
+		m.MemoryHolders = i.MemoryHolders
+	}
+	if len(i.Breakers) > 0 {
+		text, _ := json.Marshal(i.Breakers) // strings, numbers and recent times always encode
+		m.Breakers = string(text)
 	}
 	return m
 }

@@ -64,7 +64,7 @@ func (m *monitor) info() MonitorInfo {
 	c := m.count
 	p := m.plugin.Load()
 	i := MonitorInfo{
-		Queue: m.queue, Plugin: m.name, Digest: p.digest,
+		Queue: m.queue, Plugin: m.name, Digest: p.digest, Inspection: inspect(p.runner),
 		Running: int(c.running.Load()), Window: m.pace.window(), Waiting: c.waiting.Load(),
 		ReadersStarted: c.started.Load(), ReadersStopped: c.stopped.Load(), LimitReached: c.limited.Load(),
 		Errors: c.errors.Load(), LeaseLosses: c.leaseLosses.Load(),
@@ -75,13 +75,8 @@ func (m *monitor) info() MonitorInfo {
 	for k := range c.settled {
 		i.Settled[model.Consequence(k)] = c.settled[k].Load()
 	}
-	if r, ok := p.runner.(Inspected); ok {
-		state := r.Inspect()
-		i.Inspection, i.Idle, i.Busy = &state, state.Idle, state.Busy
-		i.SparesMade, i.SparesTaken, i.Compilation = state.SparesMade, state.SparesTaken, state.Compilation
-	}
-	m.activation.describe(&i)
-	i.waitsFor = waitsFor(m.database, p, i.Running, i.MaxReaders)
+	m.describe(&i)
+	i.waitsFor = waitsFor(m.database, p.runner, &i)
 	if i.waitsFor == "" && m.attempts.unloadable.any() {
 		i.waitsFor = bottleneck.PinnedVersion
 	}

@@ -3,22 +3,20 @@ package host
 import "parley/internal/diagnose/bottleneck"
 
 // waitsFor returns the resource of this host that keeps the plugin from running more attempts, or "".
-func waitsFor(database Database, p *plugin, running, maxReaders int) string {
-	if database != nil && database.RefusedConnections() {
+func waitsFor(database Database, r Runner, i *MonitorInfo) string {
+	switch {
+	case database != nil && database.RefusedConnections():
 		return bottleneck.ConnectionsRefused
-	}
-	if running == 0 {
+	case i.Running == 0:
 		return ""
-	}
-	if inspect(p.runner).WaitsForMemory {
+	case i.WaitsForMemory:
 		return bottleneck.Memory
-	}
-	if database != nil && database.WaitingForConnection() {
+	case database != nil && database.WaitingForConnection():
 		return bottleneck.Connections
 	}
-	fit := maxAttempts(p.runner)
+	fit := maxAttempts(r)
 	affordable := max(fit-fit%maxReadersPerQueue, 1) // each reader gets an equal part
-	if fit > 0 && affordable < maxReaders && running >= affordable {
+	if fit > 0 && affordable < i.MaxReaders && i.Running >= affordable {
 		return bottleneck.MemoryIsFull
 	}
 	return ""

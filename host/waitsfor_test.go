@@ -43,8 +43,8 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		{busyPool{}, 20, 8, "max_connections"},
 		{busyPool{}, 20, 0, ""},
 	} {
-		info := MonitorInfo{Running: c.running, MaxReaders: 8, waitsFor: waitsFor(c.database, &plugin{runner: fitsOnly{attempts: c.fit}}, c.running, 8)}
-		info.Inspection = &Inspection{MemoryHolders: "plugin big holds"}
+		info := MonitorInfo{Running: c.running, MaxReaders: 8, MemoryHolders: "plugin big holds"}
+		info.waitsFor = waitsFor(c.database, fitsOnly{attempts: c.fit}, &info)
 		got := ""
 		if held := bottleneck.Find(&q, []model.MonitorReport{newMonitorReport(&info)}, false); held != nil {
 			got = held.Setting
@@ -60,7 +60,7 @@ func TestAHostReportsTheResourceThatItLacks(t *testing.T) {
 		t.Error("only a queue that no worker polls lacks a consumer")
 	}
 	q.Counts = broker.Counts{Retrying: 1}
-	refused := model.MonitorReport{WaitsFor: waitsFor(fullServer{}, nil, 0, 8)}
+	refused := model.MonitorReport{WaitsFor: waitsFor(fullServer{}, nil, &MonitorInfo{MaxReaders: 8})}
 	if held := bottleneck.Find(&q, []model.MonitorReport{refused}, false); held == nil || held.Limit != bottleneck.Connections {
 		t.Errorf("with PostgreSQL at its limit: got %+v", held)
 	}
@@ -82,7 +82,8 @@ func (twoVersions) Run(context.Context, *Invocation) Result { return Result{} }
 
 func TestAnAttemptThatWaitsForMemoryIsReported(t *testing.T) {
 	t.Parallel()
-	if got := waitsFor(nil, &plugin{runner: twoVersions{Wrapper{fitsOnly{attempts: 20}, outOfMemory{}}}}, 1, 8); got != bottleneck.Memory {
+	r := twoVersions{Wrapper{fitsOnly{attempts: 20}, outOfMemory{}}}
+	if got := waitsFor(nil, r, &MonitorInfo{Running: 1, MaxReaders: 8, Inspection: inspect(r)}); got != bottleneck.Memory {
 		t.Errorf("got %q", got)
 	}
 }

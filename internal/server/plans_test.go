@@ -78,7 +78,7 @@ func TestAPlanChangesUnderLoadAndKeepsMessagesAndState(t *testing.T) {
 	x.run("t-a", "")
 	redistest.Eventually(t, "the plan's limits", func() bool {
 		m := x.monitor("t-a")
-		return m.Inspection != nil && m.Inspection.Limits.Time == 9*time.Second && m.Inspection.Limits.Memory == 16<<20
+		return m.Limits.Time == 9*time.Second && m.Limits.Memory == 16<<20
 	})
 	x.wantLimits("t-a", "5 1024 3")
 	x.wantLimits("t-b", "2 4 3")

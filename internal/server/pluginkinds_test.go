@@ -232,7 +232,7 @@ var pluginFeatures = []pluginFeature{{
 		redistest.Eventually(x.t, "the new limits", func() bool {
 			x.run("t-a", "")
 			m := x.monitor("t-a")
-			return m.MaxReaders == 5 && m.Inspection != nil && m.Inspection.Limits.Time == 9*time.Second
+			return m.MaxReaders == 5 && m.Limits.Time == 9*time.Second
 		})
 	},
 }, {

@@ -11,9 +11,9 @@ import (
 	"parley/sdk/abi"
 )
 
-// function implements one import of parley_v1. It reads its parameters from args in order, pointers as offsets into mem,
-// and returns the result: negative ones are abi.Errno values.
-type function func(in *instance, mem api.Memory, args []uint64) int64
+// function implements one import of parley_v1. It reads its parameters from a in order, and returns the result: negative ones are abi.Errno
+// values. a is a value because a pointer would escape to the heap in each call.
+type function func(in *instance, a args) int64
 
 // functions holds the implementation of every name of abi.Functions.
 var functions = map[string]function{
@@ -134,7 +134,7 @@ func adapt(is abi.Function, f function, anywhere bool) api.GoModuleFunc {
 			stack[0] = api.EncodeI32(int32(abi.ErrNoUnit))
 			return
 		}
-		n := f(in, mod.Memory(), stack)
+		n := f(in, args{in: in, mem: mod.Memory(), rest: stack})
 		in.holdRecords(0)
 		if wide {
 			stack[0] = uint64(n)

@@ -5,16 +5,13 @@ import (
 	"math"
 	"slices"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/host/guest/internal/compute"
 	"parley/sdk/abi"
 )
 
 // computeRun runs an operation for the guest. Like the guest's own code it is bounded by fuel and time, and not by the limit of host calls.
-func computeRun(in *instance, mem api.Memory, stack []uint64) int64 {
+func computeRun(in *instance, a args) int64 {
 	in.hostCalls--
-	a := args{in: in, mem: mem, rest: stack}
 	operation, params, input := a.name(), a.view(), a.view()
 	in.dropComputed()
 	if a.err != 0 {
@@ -44,9 +41,8 @@ func computeRun(in *instance, mem api.Memory, stack []uint64) int64 {
 
 // computeRead returns the result or the error of the last operation. The host drops it once the guest has it, because it can be as large as the
 // guest's memory.
-func computeRead(in *instance, mem api.Memory, stack []uint64) int64 {
+func computeRead(in *instance, a args) int64 {
 	in.hostCalls--
-	a := args{in: in, mem: mem, rest: stack}
 	buf := a.buf()
 	if a.err != 0 {
 		return int64(a.err)

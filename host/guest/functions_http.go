@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/sdk/abi"
@@ -20,8 +18,7 @@ import (
 const callPrice = 16 << 10
 
 // httpStart starts a call and returns its number. The call runs beside the guest.
-func httpStart(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func httpStart(in *instance, a args) int64 {
 	method, url, headers, body := a.view(), a.view(), a.view(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -150,8 +147,7 @@ func (in *instance) openCall(a *args) *outbound.Call {
 }
 
 // httpWait returns the status of a call, or 0 when the wait is over or another call has finished.
-func httpWait(in *instance, _ api.Memory, stack []uint64) int64 {
-	a := args{in: in, rest: stack}
+func httpWait(in *instance, a args) int64 {
 	call, ms := in.openCall(&a), a.i64()
 	if call == nil {
 		return int64(abi.ErrIndex)
@@ -200,9 +196,8 @@ func (in *instance) awaitHTTP(ms int64, woken <-chan struct{}) {
 }
 
 // httpRead returns a part of a call's outcome. Call 0 has the error of the last request that was rejected.
-func httpRead(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	ofStart := uint32(stack[0]) == 0
+func httpRead(in *instance, a args) int64 {
+	ofStart := uint32(a.rest[0]) == 0
 	call, part, buf := in.openCall(&a), a.u32(), a.buf()
 	ofError := part == abi.PartError || part == abi.PartLimit
 	switch {
@@ -260,8 +255,8 @@ func (in *instance) headerList(header http.Header) (list []byte) {
 }
 
 // httpClose cancels a call and frees its response.
-func httpClose(in *instance, _ api.Memory, stack []uint64) int64 {
-	call := in.openCall(&args{in: in, rest: stack})
+func httpClose(in *instance, a args) int64 {
+	call := in.openCall(&a)
 	if call == nil {
 		return int64(abi.ErrIndex)
 	}
@@ -274,8 +269,7 @@ func httpClose(in *instance, _ api.Memory, stack []uint64) int64 {
 const keyPrice = 4 << 10
 
 // messageKey returns the idempotency key for an action of a message.
-func messageKey(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageKey(in *instance, a args) int64 {
 	m, label, buf := in.message(&a), a.name(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -285,8 +279,7 @@ func messageKey(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // postpone makes the rollback that the handler is about to return a postponement.
-func postpone(in *instance, _ api.Memory, stack []uint64) int64 {
-	a := args{in: in, rest: stack}
+func postpone(in *instance, a args) int64 {
 	pause := a.span()
 	if a.err != 0 {
 		return int64(a.err)

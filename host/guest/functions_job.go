@@ -3,16 +3,13 @@ package guest
 import (
 	"slices"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/model"
 	"parley/internal/runner/redact"
 	"parley/sdk/abi"
 )
 
 // jobResult stages the result of the unit's job, in the place of an earlier one.
-func jobResult(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func jobResult(in *instance, a args) int64 {
 	value := a.clone()
 	switch {
 	case a.err != 0:
@@ -33,8 +30,7 @@ func jobResult(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // jobProgress reports the progress of the unit's job.
-func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func jobProgress(in *instance, a args) int64 {
 	value := a.view()
 	if a.err != 0 {
 		return int64(a.err)
@@ -50,8 +46,7 @@ func jobProgress(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // jobOutput appends to the output of the unit's job.
-func jobOutput(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func jobOutput(in *instance, a args) int64 {
 	chunk := a.view()
 	if a.err != 0 {
 		return int64(a.err)
@@ -92,27 +87,15 @@ func (in *instance) flushOutput() {
 }
 
 // jobSignal stages a signal to a job of any queue.
-func jobSignal(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func jobSignal(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectSignal, Queue: a.name()}
 	e.Message.MessageID, e.Text, e.Message.Body = a.name(), a.name(), a.clone()
-	return in.stageForJob(&a, e)
+	return a.stageIfGranted(&e, ToSignal, e.Queue)
 }
 
 // jobCancel stages the cancellation of a job of any queue.
-func jobCancel(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func jobCancel(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectCancelJob, Queue: a.name()}
 	e.Message.MessageID = a.name()
-	return in.stageForJob(&a, e)
-}
-
-func (in *instance) stageForJob(a *args, e model.Effect) int64 {
-	switch {
-	case a.err != 0:
-		return int64(a.err)
-	case in.deny(ToSignal, e.Queue):
-		return int64(abi.ErrDenied)
-	}
-	return in.stage(e)
+	return a.stageIfGranted(&e, ToSignal, e.Queue)
 }

@@ -3,8 +3,6 @@ package guest
 import (
 	"errors"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/runner/projection"
 	"parley/sdk/abi"
 )
@@ -63,8 +61,7 @@ func (c *cuts) made(body []byte, p *projection.Projection) bool {
 }
 
 // messageJSON returns those members of a body that a spec names.
-func messageJSON(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageJSON(in *instance, a args) int64 {
 	m, spec, buf := in.message(&a), a.buf(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -98,8 +95,7 @@ func formatErrno(err error) abi.Errno {
 }
 
 // messageJSONOffset returns the offset of a body's JSON syntax error.
-func messageJSONOffset(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageJSONOffset(in *instance, a args) int64 {
 	m := in.message(&a)
 	if a.err != 0 {
 		return int64(a.err)

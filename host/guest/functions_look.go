@@ -3,8 +3,6 @@ package guest
 import (
 	"slices"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/sdk/abi"
 )
@@ -28,8 +26,7 @@ const maxPeek = 100
 const peekedBytes = 256 << 10
 
 // queuePeek blocks until the broker has answered, or the guest's time is over.
-func queuePeek(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func queuePeek(in *instance, a args) int64 {
 	queue, from, most := a.name(), a.i64(), a.u32()
 	if queue == "" || from < 0 || most == 0 || most > maxPeek {
 		a.refuse(abi.ErrInvalid)
@@ -58,8 +55,7 @@ func queuePeek(in *instance, mem api.Memory, stack []uint64) int64 {
 
 // dialogRetained returns a conversation's retained messages. It is limited to the unit's conversations, whose group is
 // locked, so that they cannot change.
-func dialogRetained(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func dialogRetained(in *instance, a args) int64 {
 	handle := in.conversation(&a)
 	own := func(m broker.Message) bool { return m.Conversation == handle }
 	if a.err == 0 && !slices.ContainsFunc(in.messages(), own) {

@@ -6,15 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
 // messageCount returns how many messages the unit has.
-func messageCount(in *instance, _ api.Memory, _ []uint64) int64 { return int64(len(in.messages())) }
+func messageCount(in *instance, _ args) int64 { return int64(len(in.messages())) }
 
 // message reads a message index and returns that message. For an invalid index it records an error and returns an empty result.
 func (t *attempt) message(a *args) seen {
@@ -31,8 +29,7 @@ func (t *attempt) message(a *args) seen {
 }
 
 // messageField returns a string field of a message: an id, a name, its kind, its queue or its status.
-func messageField(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageField(in *instance, a args) int64 {
 	m, field, buf := in.message(&a), a.u32(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -85,8 +82,7 @@ func kindName(k broker.Kind) string {
 }
 
 // messageNumber writes a number of a message as 8 bytes: a sequence number, a time or a count.
-func messageNumber(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageNumber(in *instance, a args) int64 {
 	m, number, out := in.message(&a), a.u32(), a.read(a.u32(), 8)
 	if a.err != 0 {
 		return int64(a.err)
@@ -129,8 +125,7 @@ func unixMilli(t time.Time) int64 {
 }
 
 // messageProperty returns the value of one property.
-func messageProperty(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageProperty(in *instance, a args) int64 {
 	m, name, buf := in.message(&a), a.view(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -146,8 +141,7 @@ func messageProperty(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // messagePropertyType returns the type of one property.
-func messagePropertyType(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messagePropertyType(in *instance, a args) int64 {
 	m, name := in.message(&a), a.view()
 	if a.err != 0 {
 		return int64(a.err)
@@ -159,8 +153,7 @@ func messagePropertyType(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // messageProperties returns all properties that the sender set, in the form in which they can be sent again.
-func messageProperties(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageProperties(in *instance, a args) int64 {
 	m, buf := in.message(&a), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -176,8 +169,7 @@ func messageProperties(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // messageBody returns the body of a message.
-func messageBody(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageBody(in *instance, a args) int64 {
 	m, buf := in.message(&a), a.buf()
 	if a.err != 0 {
 		return int64(a.err)

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tetratelabs/wazero/api"
 	"go.opentelemetry.io/otel/attribute"
 
 	"parley/host"
@@ -26,8 +25,7 @@ var metricName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_./-]{0,254}$`)
 const maxNumber = 64
 
 // metricRecord adds a measurement to a series of the attempt.
-func metricRecord(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func metricRecord(in *instance, a args) int64 {
 	kind, name, amount, attributes, details := a.u32(), a.view(), a.view(), a.propertyList(), a.propertyList()
 	if kind < abi.MetricCounter || kind > abi.MetricObservable {
 		a.refuse(abi.ErrField)

@@ -6,16 +6,13 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
 
 // deadLetter stores the reason and description for the dead-letter result that the handler is about to return.
-func deadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func deadLetter(in *instance, a args) int64 {
 	reason, description := a.text(), a.text()
 	if a.err != 0 {
 		return int64(a.err)
@@ -25,8 +22,7 @@ func deadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // messageDeadLetter stages dead-lettering one message of the unit. The last call for a message wins.
-func messageDeadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageDeadLetter(in *instance, a args) int64 {
 	index := a.u32()
 	e := model.Effect{Kind: model.EffectDeadLetter, Index: int(index), Reason: a.text(), Text: a.text()}
 	if uint64(index) >= uint64(len(in.messages())) {
@@ -39,8 +35,7 @@ func messageDeadLetter(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // messageDefer stages deferring one message of the unit.
-func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
-	a := args{in: in, rest: stack}
+func messageDefer(in *instance, a args) int64 {
 	index := a.u32()
 	if uint64(index) >= uint64(len(in.messages())) {
 		return int64(abi.ErrIndex)
@@ -52,8 +47,7 @@ func messageDefer(in *instance, _ api.Memory, stack []uint64) int64 {
 }
 
 // messageRetry stages failing one message of the unit alone.
-func messageRetry(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func messageRetry(in *instance, a args) int64 {
 	index := a.u32()
 	e := model.Effect{Kind: model.EffectRetry, Index: int(index), Text: a.text(), After: -1}
 	if int64(a.rest[0]) != -1 {
@@ -88,8 +82,7 @@ func (in *instance) single(index uint32, e model.Effect) int64 {
 }
 
 // retryAfter sets how long the unit waits for its next attempt, if this one fails.
-func retryAfter(in *instance, _ api.Memory, stack []uint64) int64 {
-	a := args{in: in, rest: stack}
+func retryAfter(in *instance, a args) int64 {
 	pause := a.span()
 	if a.err != 0 {
 		return int64(a.err)
@@ -105,8 +98,7 @@ const discardInstance = "\x00discard"
 const unfinishedWork = "\x00unfinished"
 
 // fail keeps the text of the failure that the handler is about to return.
-func fail(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func fail(in *instance, a args) int64 {
 	text := a.text()
 	if a.err != 0 {
 		return int64(a.err)
@@ -128,8 +120,7 @@ func fail(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // logLine keeps a line for the result of the attempt, and forwards it to the host's log.
-func logLine(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func logLine(in *instance, a args) int64 {
 	level := int(int32(a.u32()))
 	text := a.text()
 	if a.err != 0 || in.replaying() {
@@ -143,8 +134,7 @@ func logLine(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // config returns a value of the plugin's configuration.
-func config(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func config(in *instance, a args) int64 {
 	key, buf := a.view(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -160,14 +150,13 @@ func config(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // now returns the time in nanoseconds.
-func now(in *instance, _ api.Memory, _ []uint64) int64 {
+func now(in *instance, _ args) int64 {
 	in.need(Clock)
 	return in.reading().UnixNano()
 }
 
 // random fills a buffer with random bytes.
-func random(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func random(in *instance, a args) int64 {
 	buf := a.buf()
 	switch {
 	case a.err != 0:
@@ -217,8 +206,7 @@ func (in *instance) random(b []byte) (int, error) {
 }
 
 // traceparent returns the W3C context of the attempt.
-func traceparent(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func traceparent(in *instance, a args) int64 {
 	buf := a.buf()
 	switch {
 	case a.err != 0:

@@ -3,8 +3,6 @@ package guest
 import (
 	"maps"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/sdk/abi"
 )
@@ -46,8 +44,7 @@ func (s *said) give(m *broker.Outgoing) {
 
 // sendProperty keeps a property for the next message. A value that does not match its type is kept as it is, and the broker then rejects
 // the message.
-func sendProperty(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func sendProperty(in *instance, a args) int64 {
 	name, typ, value := a.view(), a.u32(), a.view()
 	if typ > abi.PropertyTime {
 		a.refuse(abi.ErrField)
@@ -70,8 +67,7 @@ func sendProperty(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // sendField keeps a standard property for the next message.
-func sendField(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func sendField(in *instance, a args) int64 {
 	name, text := standardName(a.u32()), a.view()
 	if name == "" {
 		a.refuse(abi.ErrField)

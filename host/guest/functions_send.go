@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/internal/model"
 	"parley/sdk/abi"
@@ -36,6 +34,22 @@ func (in *instance) stage(e model.Effect) int64 {
 	}
 	in.effects = append(in.effects, e)
 	return 0
+}
+
+// stage stages e, unless one of the arguments that it was read from is bad.
+func (a *args) stage(e *model.Effect) int64 {
+	if a.err != 0 {
+		return int64(a.err)
+	}
+	return a.in.stage(*e)
+}
+
+// stageIfGranted is stage for an effect that needs a capability. A bad argument comes before a denial.
+func (a *args) stageIfGranted(e *model.Effect, c Capability, name string) int64 {
+	if a.err == 0 && a.in.deny(c, name) {
+		return int64(abi.ErrDenied)
+	}
+	return a.stage(e)
 }
 
 // restage puts e in the place of effect i, which it replaces.
@@ -125,30 +139,21 @@ func (t *attempt) conversation(a *args) string {
 }
 
 // dialogSend stages a message on a conversation.
-func dialogSend(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func dialogSend(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectSend, Conversation: in.conversation(&a)}
 	e.Message.Type = a.name()
 	a.outgoing(&e.Message)
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+	return a.stage(&e)
 }
 
 // queueSend stages a message to a queue.
-func queueSend(in *instance, mem api.Memory, stack []uint64) int64 {
-	return in.sendTo(ToQueue, mem, stack)
-}
+func queueSend(in *instance, a args) int64 { return in.sendTo(ToQueue, &a) }
 
 // topicPublish is the same as queueSend, since the broker knows whether a name is a topic or a queue.
-func topicPublish(in *instance, mem api.Memory, stack []uint64) int64 {
-	return in.sendTo(ToTopic, mem, stack)
-}
+func topicPublish(in *instance, a args) int64 { return in.sendTo(ToTopic, &a) }
 
 // sendTo stages a message. A queue grant and a topic grant are interchangeable, since a name is never both.
-func (in *instance) sendTo(kind Capability, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func (in *instance) sendTo(kind Capability, a *args) int64 {
 	e := model.Effect{Kind: model.EffectSendTo, Queue: a.name()}
 	e.Message.Type, e.Message.MessageID, e.Message.SessionID = a.name(), a.name(), a.name()
 	a.outgoing(&e.Message)
@@ -185,8 +190,7 @@ func (a *args) lifetime() time.Duration {
 const maxMillis = int64(1<<63-1) / int64(time.Millisecond)
 
 // dialogBegin stages a new conversation and returns its handle, on which the guest can send at once.
-func dialogBegin(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func dialogBegin(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectBegin}
 	e.From, e.To, e.Contract, e.Group = a.name(), a.name(), a.name(), a.name()
 	e.Lifetime = a.lifetime()
@@ -223,69 +227,41 @@ func (t *attempt) newHandle() (string, error) {
 }
 
 // dialogEnd stages the END of a conversation.
-func dialogEnd(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	e := model.Effect{Kind: model.EffectEnd, Conversation: in.conversation(&a)}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+func dialogEnd(in *instance, a args) int64 {
+	return a.stage(&model.Effect{Kind: model.EffectEnd, Conversation: in.conversation(&a)})
 }
 
 // dialogEndError stages the END of a conversation with an error for the other side.
-func dialogEndError(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func dialogEndError(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectEnd, Conversation: in.conversation(&a)}
 	e.Code = int(int32(a.u32()))
 	e.Text = in.secrets.hide(a.name(), false, false)
 	if e.Code <= 0 || e.Text == "" {
 		a.refuse(abi.ErrInvalid)
 	}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+	return a.stage(&e)
 }
 
 // dialogMove stages the move of a conversation to another group.
-func dialogMove(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	e := model.Effect{Kind: model.EffectMove, Conversation: in.conversation(&a), Group: a.name()}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+func dialogMove(in *instance, a args) int64 {
+	return a.stage(&model.Effect{Kind: model.EffectMove, Conversation: in.conversation(&a), Group: a.name()})
 }
 
 // timerAfter stages a conversation timer that fires once.
-func timerAfter(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	e := model.Effect{Kind: model.EffectTimer, Conversation: in.conversation(&a), After: a.span()}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+func timerAfter(in *instance, a args) int64 {
+	return a.stage(&model.Effect{Kind: model.EffectTimer, Conversation: in.conversation(&a), After: a.span()})
 }
 
 // timerCron stages a conversation timer that fires by a cron spec.
-func timerCron(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func timerCron(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectTimer, Conversation: in.conversation(&a), Cron: a.name(), Zone: a.name()}
 	if e.Cron == "" {
 		a.refuse(abi.ErrInvalid)
 	}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+	return a.stage(&e)
 }
 
 // timerCancel stages cancelling a conversation timer.
-func timerCancel(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
-	e := model.Effect{Kind: model.EffectCancelTimer, Conversation: in.conversation(&a)}
-	if a.err != 0 {
-		return int64(a.err)
-	}
-	return in.stage(e)
+func timerCancel(in *instance, a args) int64 {
+	return a.stage(&model.Effect{Kind: model.EffectCancelTimer, Conversation: in.conversation(&a)})
 }

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/broker"
 	"parley/host"
 	"parley/sdk/abi"
@@ -53,8 +51,7 @@ func (t *telemetry) ifOpen(number uint32) *host.GuestSpan {
 }
 
 // spanStart opens a child of the active span, activates it and returns its number.
-func spanStart(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanStart(in *instance, a args) int64 {
 	name := a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -76,8 +73,8 @@ func spanStart(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // spanEnd ends a span. Ending it again changes nothing.
-func spanEnd(in *instance, _ api.Memory, stack []uint64) int64 {
-	number := uint32(stack[0])
+func spanEnd(in *instance, a args) int64 {
+	number := a.u32()
 	if other := number - abi.ActivateSpan; in.hasSpan(other) {
 		return in.setSpanField(other, abi.SpanActive, nil)
 	}
@@ -119,8 +116,7 @@ func (t *telemetry) releaseOpenChildren(parent int) {
 }
 
 // spanAttribute sets one attribute of a span.
-func spanAttribute(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanAttribute(in *instance, a args) int64 {
 	number, key, typ, value := a.spanNumber(), a.buf(), a.u32(), a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -140,8 +136,7 @@ func spanAttribute(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // spanSet sets a field of a span.
-func spanSet(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanSet(in *instance, a args) int64 {
 	number, field, text := a.spanNumber(), a.u32(), a.buf()
 	if field < abi.SpanName || field > abi.SpanEndTime {
 		a.refuse(abi.ErrField)
@@ -236,8 +231,7 @@ func (in *instance) setParent(number uint32, traceparent string) {
 }
 
 // spanGet returns a part of a span's W3C context.
-func spanGet(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanGet(in *instance, a args) int64 {
 	number, field, buf := a.spanNumber(), a.u32(), a.buf()
 	switch {
 	case a.err != 0:
@@ -307,8 +301,7 @@ func (in *instance) sharedProperty(name string) (shared string) {
 }
 
 // spanEvent adds an event to a span.
-func spanEvent(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanEvent(in *instance, a args) int64 {
 	number, name, attributes, at := a.spanNumber(), a.buf(), a.propertyList(), a.i64()
 	if a.err != 0 {
 		return int64(a.err)
@@ -320,8 +313,7 @@ func spanEvent(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // spanLink links a span to another.
-func spanLink(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func spanLink(in *instance, a args) int64 {
 	number, other, attributes := a.spanNumber(), a.view(), a.propertyList()
 	if !traceparentForm.Match(other) {
 		a.refuse(abi.ErrInvalid)

@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/model"
 	"parley/internal/runner/outbound"
 	"parley/internal/text/limittext"
@@ -34,8 +32,7 @@ func DatabaseOf[C ~string](capabilities []C) string {
 }
 
 // sqlDatabase returns the name of the plugin's database.
-func sqlDatabase(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func sqlDatabase(in *instance, a args) int64 {
 	buf := a.buf()
 	if a.err != 0 {
 		return int64(a.err)
@@ -44,8 +41,7 @@ func sqlDatabase(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // sqlRun runs a statement in the attempt's transaction, and returns its row count.
-func sqlRun(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func sqlRun(in *instance, a args) int64 {
 	text, params := a.view(), a.view()
 	waitMS, params := abi.CutWait(params)
 	if in.statement != nil {
@@ -154,8 +150,7 @@ func encodeResult(r *model.SQLResult) (list []byte) {
 }
 
 // sqlRead returns the result or the error of the last statement.
-func sqlRead(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func sqlRead(in *instance, a args) int64 {
 	buf := a.buf()
 	if a.err != 0 {
 		return int64(a.err)

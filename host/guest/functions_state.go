@@ -1,8 +1,6 @@
 package guest
 
 import (
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/model"
 	"parley/sdk/abi"
 )
@@ -11,8 +9,7 @@ import (
 func (t *attempt) stateful() bool { return t.handling() && t.inv.Unit.Group != "" }
 
 // stateGet returns a value of the group's state, including this attempt's staged changes.
-func stateGet(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func stateGet(in *instance, a args) int64 {
 	key, buf := a.view(), a.buf()
 	switch {
 	case a.err != 0:
@@ -34,15 +31,13 @@ func stateGet(in *instance, mem api.Memory, stack []uint64) int64 {
 }
 
 // statePut stages a value of the group's state.
-func statePut(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func statePut(in *instance, a args) int64 {
 	e := model.Effect{Kind: model.EffectPutState, Key: a.name(), Value: a.clone()}
 	return in.write(&a, e)
 }
 
 // stateDelete stages deleting a key of the group's state.
-func stateDelete(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func stateDelete(in *instance, a args) int64 {
 	return in.write(&a, model.Effect{Kind: model.EffectDeleteState, Key: a.name()})
 }
 

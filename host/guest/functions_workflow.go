@@ -1,8 +1,6 @@
 package guest
 
 import (
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/workflow"
 	"parley/sdk/abi"
 )
@@ -40,11 +38,11 @@ var stepOnly = map[string]string{
 
 // insideStep wraps a function that has the named effect.
 func insideStep(f function, effect string) function {
-	return func(in *instance, mem api.Memory, stack []uint64) int64 {
+	return func(in *instance, a args) int64 {
 		if err := in.inv.Workflow.CheckEffect(effect); err != nil {
 			return in.refuse(err)
 		}
-		return f(in, mem, stack)
+		return f(in, a)
 	}
 }
 
@@ -52,8 +50,7 @@ func insideStep(f function, effect string) function {
 func (t *attempt) replaying() bool { return t.handling() && t.inv.Workflow.Replaying() }
 
 // workflowNext returns the next instruction. One that does not fit the buffer is kept for the next call.
-func workflowNext(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func workflowNext(in *instance, a args) int64 {
 	buf := a.buf()
 	switch {
 	case a.err != 0:
@@ -95,8 +92,7 @@ func (in *instance) limitStep() error {
 }
 
 // workflowDo passes on a command of the workflow.
-func workflowDo(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func workflowDo(in *instance, a args) int64 {
 	command := abi.Command{Kind: a.u32(), Name: a.name(), Queue: a.name()}
 	switch command.Kind {
 	case abi.DoThrow, abi.DoCause, abi.DoInvalid, abi.DoInvalidValue:

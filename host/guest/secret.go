@@ -10,8 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/tetratelabs/wazero/api"
-
 	"parley/internal/runner/redact/secrettext"
 	"parley/sdk/abi"
 )
@@ -144,8 +142,7 @@ func (s *secretSet) price() int {
 }
 
 // secret returns a secret of the plugin.
-func secret(in *instance, mem api.Memory, stack []uint64) int64 {
-	a := args{in: in, mem: mem, rest: stack}
+func secret(in *instance, a args) int64 {
 	name, buf := a.name(), a.buf()
 	switch {
 	case a.err != 0:

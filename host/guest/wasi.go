@@ -28,11 +28,14 @@ const (
 	maxSubscriptions = 64
 )
 
+// wasiFunction implements one import of WASI. It returns 0 or an error number.
+type wasiFunction func(in *instance, mem api.Memory, stack []uint64) int64
+
 // exportWASI adds WASI preview 1 to b: wazero's, except for the functions that may block, print or take long.
 func exportWASI(b wazero.HostModuleBuilder) {
 	wasi_snapshot_preview1.NewFunctionExporter().ExportFunctions(b)
 	const i32 = api.ValueTypeI32
-	override := func(name string, f function, params ...api.ValueType) {
+	override := func(name string, f wasiFunction, params ...api.ValueType) {
 		g := func(ctx context.Context, mod api.Module, stack []uint64) {
 			in := instanceOf(ctx)
 			stack[0] = uint64(f(in, mod.Memory(), stack))
@@ -47,15 +50,16 @@ func exportWASI(b wazero.HostModuleBuilder) {
 	override("environ_sizes_get", stringSizes((*instance).environment), i32, i32)
 	override("environ_get", stringContents((*instance).environment), i32, i32)
 	for name, original := range wazeroWASI() {
-		f := fileFunction(name, original)
-		if f != nil {
+		if f := fileFunction(name, original); f != nil {
 			override(name, f, original.ParamTypes()...)
 		}
 	}
 }
 
-// vectors calls each for every buffer of an array of (pointer, length) until it returns false. Each charges for its bytes.
-func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte) bool) int64 {
+// vectors calls transfer for each buffer of fd_read or fd_write until it takes less than a whole one, and stores the total for the guest.
+// transfer charges for its bytes.
+func vectors(in *instance, mem api.Memory, stack []uint64, transfer func(b []byte) int) int64 {
+	at, count, total := uint32(stack[1]), uint32(stack[2]), uint32(0)
 	if count > maxVectors {
 		return wasiInval
 	}
@@ -69,9 +73,14 @@ func vectors(in *instance, mem api.Memory, at, count uint32, each func(b []byte)
 		if !ok {
 			return wasiFault
 		}
-		if !each(b) {
+		n := transfer(b)
+		total += uint32(n)
+		if n < len(b) {
 			break
 		}
+	}
+	if !mem.WriteUint32Le(uint32(stack[3]), total) {
+		return wasiFault
 	}
 	return 0
 }
@@ -89,21 +98,15 @@ func fdWrite(in *instance, mem api.Memory, stack []uint64) int64 {
 	default:
 		return wasiBadf
 	}
-	var n uint32
-	errno := vectors(in, mem, uint32(stack[1]), uint32(stack[2]), func(b []byte) bool {
+	return vectors(in, mem, stack, func(b []byte) int {
 		out.noteOrigin(b, from)
 		out.write(b)
 		in.charge(min(len(b), out.limit) * (1 + in.secrets.price()))
 		if tells {
 			in.print(line, level, stream, b)
 		}
-		n += uint32(len(b))
-		return true
+		return len(b)
 	})
-	if errno == 0 && !mem.WriteUint32Le(uint32(stack[3]), n) {
-		return wasiFault
-	}
-	return errno
 }
 
 // fdRead gives a WASI command the body of its message on stdin.
@@ -111,18 +114,12 @@ func fdRead(in *instance, mem api.Memory, stack []uint64) int64 {
 	if uint32(stack[0]) != 0 {
 		return wasiBadf
 	}
-	var n uint32
-	errno := vectors(in, mem, uint32(stack[1]), uint32(stack[2]), func(b []byte) bool {
-		k := copy(b, in.stdin)
-		in.stdin = in.stdin[k:]
-		in.charge(k)
-		n += uint32(k)
-		return k == len(b)
+	return vectors(in, mem, stack, func(b []byte) int {
+		n := copy(b, in.stdin)
+		in.stdin = in.stdin[n:]
+		in.charge(n)
+		return n
 	})
-	if errno == 0 && !mem.WriteUint32Le(uint32(stack[3]), n) {
-		return wasiFault
-	}
-	return errno
 }
 
 // randomGet fills a buffer with random bytes.

@@ -49,7 +49,7 @@ func (p *Plugin) hasStartupInputs() bool {
 }
 
 // stringSizes implements args_sizes_get or environ_sizes_get, which return the number of strings and their bytes.
-func stringSizes(list func(*instance) []string) function {
+func stringSizes(list func(*instance) []string) wasiFunction {
 	return func(in *instance, mem api.Memory, stack []uint64) int64 {
 		texts, size := list(in), 0
 		for _, text := range texts {
@@ -64,7 +64,7 @@ func stringSizes(list func(*instance) []string) function {
 }
 
 // stringContents implements args_get or environ_get, which write the strings and a pointer to each.
-func stringContents(list func(*instance) []string) function {
+func stringContents(list func(*instance) []string) wasiFunction {
 	return func(in *instance, mem api.Memory, stack []uint64) int64 {
 		texts := list(in)
 		pointers, ok := mem.Read(uint32(stack[0]), uint32(4*len(texts)))

@@ -49,7 +49,7 @@ var parameterBounds = map[string]parameterBound{
 }
 
 // standardStreamFunctions replace wazero's functions for stdin, stdout and stderr.
-var standardStreamFunctions = map[string]function{
+var standardStreamFunctions = map[string]wasiFunction{
 	"fd_read": fdRead, "fd_write": fdWrite, "fd_pread": badDescriptor, "fd_pwrite": badDescriptor,
 	// If a stream could be closed, a file would get its descriptor, and writes to that file would go to the log.
 	"fd_close": func(*instance, api.Memory, []uint64) int64 { return 0 },
@@ -58,7 +58,7 @@ var standardStreamFunctions = map[string]function{
 func badDescriptor(*instance, api.Memory, []uint64) int64 { return wasiBadf }
 
 // fileFunction returns the replacement of a WASI function for files or sockets, and nil for any other.
-func fileFunction(name string, original api.FunctionDefinition) function {
+func fileFunction(name string, original api.FunctionDefinition) wasiFunction {
 	switch family, _, _ := strings.Cut(name, "_"); family {
 	case "sock":
 		return badDescriptor
@@ -77,7 +77,7 @@ func fileFunction(name string, original api.FunctionDefinition) function {
 }
 
 // meteredFileFunction bounds the parameters of one of wazero's functions, charges for it, and adds the error numbers that wazero lacks.
-func meteredFileFunction(original api.FunctionDefinition) function {
+func meteredFileFunction(original api.FunctionDefinition) wasiFunction {
 	call := original.GoFunction().(api.GoModuleFunction)
 	bounds := make([]parameterBound, len(original.ParamNames()))
 	for i, name := range original.ParamNames() {

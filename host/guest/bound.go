@@ -127,7 +127,7 @@ func (c *clock) supply(fuel uint64) {
 	if c.slice == 0 {
 		c.slice = firstSlice
 	}
-	n := c.meter.Begin(int64(fuel), c.affordableSlice(), time.Time{})
+	n := c.meter.Begin(int64(fuel), c.affordableSlice())
 	if c.counter != nil {
 		c.counter.Set(uint64(n))
 	}
@@ -223,7 +223,7 @@ func (c *clock) nextSlice() {
 		next = min(next, longestSlice/deepSlices)
 	}
 	c.meter.SetSlice(next)
-	n, err := c.meter.Checkpoint(int64(c.counter.Get()), time.Time{})
+	n, err := c.meter.Checkpoint(int64(c.counter.Get()))
 	if err != nil {
 		panic(err)
 	}

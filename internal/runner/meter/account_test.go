@@ -35,7 +35,7 @@ func TestAccount(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			var m meter.Meter
+			var m stoppableMeter
 			m.Stop(errors.New("of an earlier call"))
 			counter := m.Begin(c.limit, c.slice, c.deadline)
 			if counter != c.begin {

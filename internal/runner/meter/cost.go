@@ -53,9 +53,6 @@ var costs = [classes]Cost{
 	classValue:        {"each parameter and result of a call, and each value that a branch, loop, if, else or end carries", 3, "is moved through memory, twice where there are many"},
 }
 
-// Costs returns the cost model, for documents and for showing it to users.
-func Costs() []Cost { return append([]Cost(nil), costs[:]...) }
-
 func (c class) units() int64 { return int64(costs[c].Units) }
 
 const (

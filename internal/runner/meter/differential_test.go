@@ -27,7 +27,7 @@ type outcome struct {
 // stage runs programs on one engine.
 type stage struct {
 	runtime     wazero.Runtime
-	meter       meter.Meter
+	meter       stoppableMeter
 	host        []uint64
 	checkpoints int
 }
@@ -48,7 +48,7 @@ func newStage(t testing.TB, config wazero.RuntimeConfig) *stage {
 	ctx := context.Background()
 	s := &stage{runtime: wazero.NewRuntimeWithConfig(ctx, config.WithCoreFeatures(features))}
 	t.Cleanup(func() { s.runtime.Close(ctx) })
-	exportCheckpoint(t, ctx, s.runtime, func(api.Module) *meter.Meter { s.checkpoints++; return &s.meter })
+	exportCheckpoint(t, ctx, s.runtime, func(api.Module) *stoppableMeter { s.checkpoints++; return &s.meter })
 	called := func(_ context.Context, m api.Module, stack []uint64) {
 		exact := m.ExportedGlobal("exact").(api.MutableGlobal)
 		exact.Set(exact.Get() + uint64(unitsHost))

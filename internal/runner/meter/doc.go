@@ -25,10 +25,9 @@
 // running that stretch. The checkpoint function reads the counter of the calling instance, passes it to [Meter.Checkpoint] and then either
 //
 //   - stores the returned value, which is never negative, in the counter and returns: the guest runs on; or
-//   - got an error: it panics with that error. Runtimes on Go, wazero among them, recover the panic of a host function and return
-//     it from the outermost call, wrapped so that errors.Is finds [ErrFuelExhausted], [ErrDeadlineExceeded] or the cause given to
-//     [Meter.Stop]. The counter stays negative. The instance must do no more work: it was left in the
-//     middle of its work, with locks held and its own stack pointer moved.
+//   - panics with the error that it got, or with a reason of its own such as [ErrDeadlineExceeded]. Runtimes on Go, wazero among them, recover
+//     the panic of a host function and return it from the outermost call, wrapped so that errors.Is finds it. The counter stays negative.
+//     The instance must do no more work: it was left in the middle of its work, with locks held and its own stack pointer moved.
 //
 // A start function becomes the export [StartExport], to be called before all others: it needs a counter as they do.
 //

@@ -8,7 +8,6 @@ type encoder struct {
 	layout
 	writer
 	checks int
-	err    error
 	body   body
 
 	pieces   []uint8          // instructions that are executed in pieces; see pieces.go
@@ -53,7 +52,6 @@ func (e *encoder) encode() []byte {
 	if !e.d.options.DropNames {
 		e.encodeNames()
 	}
-	e.err = e.d.err
 	return e.out
 }
 

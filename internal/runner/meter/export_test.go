@@ -2,6 +2,9 @@ package meter
 
 import "fmt"
 
+// Costs returns the cost model.
+func Costs() []Cost { return append([]Cost(nil), costs[:]...) }
+
 // CheckStack follows a valid module and reports where the height of its stack is not what the types of its blocks say.
 func CheckStack(module []byte) error {
 	d := newDecoder(module, Options{}.withDefaults())

@@ -3,6 +3,7 @@ package meter_test
 import (
 	"context"
 	_ "embed"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,11 +29,39 @@ var engines = map[string]func() wazero.RuntimeConfig{
 	"interpreter": wazero.NewRuntimeConfigInterpreter,
 }
 
+// stoppableMeter adds an embedder's own reasons to stop a guest: a deadline, and a cause from another goroutine.
+type stoppableMeter struct {
+	meter.Meter
+	deadline time.Time // zero: none
+	cause    atomic.Pointer[error]
+}
+
+func (m *stoppableMeter) Begin(limit, slice int64, deadline time.Time) int64 {
+	m.cause.Store(nil)
+	m.deadline = deadline
+	return m.Meter.Begin(limit, slice)
+}
+
+func (m *stoppableMeter) Checkpoint(counter int64, now time.Time) (int64, error) {
+	if cause := m.cause.Load(); cause != nil {
+		return counter, *cause
+	}
+	next := m.Meter
+	refilled, err := next.Checkpoint(counter)
+	if err == nil && !m.deadline.IsZero() && !now.Before(m.deadline) {
+		return counter, meter.ErrDeadlineExceeded
+	}
+	m.Meter = next
+	return refilled, err
+}
+
+func (m *stoppableMeter) Stop(cause error) { m.cause.CompareAndSwap(nil, &cause) }
+
 // instance is the smallest embedder that keeps the contract of the package.
 type instance struct {
 	module      api.Module
 	counter     api.MutableGlobal
-	meter       meter.Meter
+	meter       stoppableMeter
 	checkpoints int
 	hostCalls   int
 	onHost      func() // called by each call of env.host, and onSlow by env.slow
@@ -40,7 +69,7 @@ type instance struct {
 }
 
 // exportCheckpoint installs the checkpoint for all modules of r. find returns the account of the module that calls.
-func exportCheckpoint(t testing.TB, ctx context.Context, r wazero.Runtime, find func(api.Module) *meter.Meter) {
+func exportCheckpoint(t testing.TB, ctx context.Context, r wazero.Runtime, find func(api.Module) *stoppableMeter) {
 	t.Helper()
 	check := func(_ context.Context, m api.Module, _ []uint64) {
 		counter := m.ExportedGlobal(meter.CounterExport).(api.MutableGlobal)
@@ -70,7 +99,7 @@ func newPrepared(t testing.TB, config wazero.RuntimeConfig, wasm []byte, prepare
 	t.Cleanup(func() { r.Close(ctx) })
 	i := &instance{}
 	i.meter.Begin(0, 1_000_000, time.Time{}) // for the start function
-	exportCheckpoint(t, ctx, r, func(api.Module) *meter.Meter { i.checkpoints++; return &i.meter })
+	exportCheckpoint(t, ctx, r, func(api.Module) *stoppableMeter { i.checkpoints++; return &i.meter })
 	env := r.NewHostModuleBuilder("env")
 	env.NewFunctionBuilder().WithFunc(func() {
 		i.hostCalls++

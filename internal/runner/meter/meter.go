@@ -1,6 +1,7 @@
 package meter
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -42,9 +43,7 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	if o.TableElements == 0 {
-		o.TableElements = DefaultTableElements
-	}
+	o.TableElements = cmp.Or(o.TableElements, DefaultTableElements)
 	return o
 }
 
@@ -71,8 +70,8 @@ func Rewrite(module []byte, options Options) (Module, error) {
 	}
 	e := newEncoder(d)
 	out := e.encode()
-	if e.err != nil {
-		return Module{}, e.err
+	if d.err != nil {
+		return Module{}, d.err
 	}
 	return Module{
 		Bytes:    slices.Clip(out),

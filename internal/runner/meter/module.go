@@ -1,6 +1,8 @@
 package meter
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -34,10 +36,8 @@ type Estimate struct {
 
 // Export returns the export of that name.
 func (m Module) Export(name string) (Export, bool) {
-	for _, e := range m.Exports {
-		if e.Name == name {
-			return e, true
-		}
+	if i := slices.IndexFunc(m.Exports, func(e Export) bool { return e.Name == name }); i >= 0 {
+		return m.Exports[i], true
 	}
 	return Export{}, false
 }
@@ -70,26 +70,10 @@ const (
 	ExternRef ValueType = 0x6f
 )
 
+var valueTypeNames = [256]string{I32: "i32", I64: "i64", F32: "f32", F64: "f64", V128: "v128", FuncRef: "funcref", ExternRef: "externref"}
+
 // String returns the keyword of the text format, or "?" for a number that is no type.
-func (t ValueType) String() string {
-	switch t {
-	case I32:
-		return "i32"
-	case I64:
-		return "i64"
-	case F32:
-		return "f32"
-	case F64:
-		return "f64"
-	case V128:
-		return "v128"
-	case FuncRef:
-		return "funcref"
-	case ExternRef:
-		return "externref"
-	}
-	return "?"
-}
+func (t ValueType) String() string { return cmp.Or(valueTypeNames[t], "?") }
 
 // Signature is the type of a function. The slices are shared: do not change them.
 type Signature struct {
@@ -97,22 +81,14 @@ type Signature struct {
 }
 
 // String writes the signature like "(i32, i32) -> (i64)".
-func (s Signature) String() string {
-	var b strings.Builder
-	list := func(types []ValueType) {
-		b.WriteByte('(')
-		for i, t := range types {
-			if i > 0 {
-				b.WriteString(", ")
-			}
-			b.WriteString(t.String())
-		}
-		b.WriteByte(')')
+func (s Signature) String() string { return typeList(s.Params) + " -> " + typeList(s.Results) }
+
+func typeList(types []ValueType) string {
+	names := make([]string, len(types))
+	for i, t := range types {
+		names[i] = t.String()
 	}
-	list(s.Params)
-	b.WriteString(" -> ")
-	list(s.Results)
-	return b.String()
+	return "(" + strings.Join(names, ", ") + ")"
 }
 
 // Import is one thing the module needs.

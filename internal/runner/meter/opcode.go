@@ -84,23 +84,23 @@ type opcode struct {
 	class class
 }
 
-// opcodes from first to last share immediates and price.
-type opcodes struct {
+// codeRange gives the opcodes from first to last the same value.
+type codeRange[T any] struct {
 	first, last uint8
-	opcode
+	value       T
 }
 
-func table256(rows []opcodes) (t [256]opcode) {
+func table256[T any](rows []codeRange[T]) (t [256]T) {
 	for _, r := range rows {
 		for i := int(r.first); i <= int(r.last); i++ {
-			t[i] = r.opcode
+			t[i] = r.value
 		}
 	}
 	return t
 }
 
 // plainOps are the one-byte opcodes; later rows refine earlier ones.
-var plainOps = table256([]opcodes{
+var plainOps = table256([]codeRange[opcode]{
 	{0x00, 0x00, opcode{immNone, classPlain}}, // unreachable
 	{0x01, 0x01, opcode{immNone, classFree}},  // nop
 	{0x02, 0x02, opcode{immBlock, classFree}},
@@ -146,7 +146,7 @@ var plainOps = table256([]opcodes{
 })
 
 // miscOps follow the prefix 0xfc.
-var miscOps = table256([]opcodes{
+var miscOps = table256([]codeRange[opcode]{
 	{0x00, 0x07, opcode{immNone, classConvert}}, // saturating truncation
 	{0x08, 0x08, opcode{immMemInit, classBulk}},
 	{0x09, 0x09, opcode{immData, classPlain}},
@@ -161,7 +161,7 @@ var miscOps = table256([]opcodes{
 })
 
 // vectorOps follow the prefix 0xfd; later rows refine earlier ones.
-var vectorOps = table256([]opcodes{
+var vectorOps = table256([]codeRange[opcode]{
 	{0x00, 0x0b, opcode{immAccess, classVectorMemory}},
 	{0x0c, 0x0c, opcode{immSixteen, classVector}},
 	{0x0d, 0x0d, opcode{immShuffle, classVector}},

@@ -139,9 +139,9 @@ func newSpecRun(t *testing.T, config wazero.RuntimeConfig, prepare func([]byte) 
 	t.Helper()
 	r := &specRun{ctx: context.Background(), prepare: prepare, named: map[string]api.Module{}}
 	r.runtime = wazero.NewRuntimeWithConfig(r.ctx, config)
-	var account meter.Meter
+	var account stoppableMeter
 	account.Begin(0, 1000, time.Time{})
-	exportCheckpoint(t, r.ctx, r.runtime, func(api.Module) *meter.Meter { r.checkpoints++; return &account })
+	exportCheckpoint(t, r.ctx, r.runtime, func(api.Module) *stoppableMeter { r.checkpoints++; return &account })
 	all := scripts()
 	if err := r.instantiate(all[len(all)-1].Commands[0].Module, "spectest"); err != nil {
 		t.Fatal(err)

@@ -2,7 +2,7 @@ package meter
 
 // plainEffects holds each instruction's net change of the stack height, 0 unless listed. Blocks, branches and calls are absent,
 // since theirs depends on types.
-var plainEffects = effects([]effect{
+var plainEffects = table256([]codeRange[int8]{
 	{0x1a, 0x1a, -1},
 	{0x1b, 0x1c, -2},
 	{0x20, 0x20, 1},
@@ -23,7 +23,7 @@ var plainEffects = effects([]effect{
 	{0xd2, 0xd2, 1},
 })
 
-var miscEffects = effects([]effect{
+var miscEffects = table256([]codeRange[int8]{
 	{0x08, 0x08, -3},
 	{0x0a, 0x0c, -3},
 	{0x0e, 0x0e, -3},
@@ -33,7 +33,7 @@ var miscEffects = effects([]effect{
 })
 
 // vectorEffects is plainEffects for SIMD instructions. Most take two operands; later rows refine earlier ones.
-var vectorEffects = effects([]effect{
+var vectorEffects = table256([]codeRange[int8]{
 	{0x0b, 0x0b, -2},
 	{0x0c, 0x0c, 1},
 	{0x0d, 0x0e, -1},
@@ -68,20 +68,6 @@ var vectorEffects = effects([]effect{
 	{0xef, 0xef, 0},
 	{0xf8, 0xff, 0},
 })
-
-type effect struct {
-	first, last uint8
-	values      int8
-}
-
-func effects(rows []effect) (t [256]int8) {
-	for _, r := range rows {
-		for i := int(r.first); i <= int(r.last); i++ {
-			t[i] = r.values
-		}
-	}
-	return t
-}
 
 func stackEffect(i instruction) int8 {
 	switch i.prefix {

@@ -43,19 +43,13 @@ func (b *Budget) signal() {
 
 // wakeNext is signal for a caller that holds mu.
 func (b *Budget) wakeNext() {
-	wake := func(c chan struct{}) {
-		select {
-		case c <- struct{}{}:
-		default:
-		}
-	}
 	for _, w := range b.growing {
-		wake(w.wake)
+		notify(w.wake)
 	}
 	if len(b.firsts) > 0 {
-		wake(b.firsts[0].wake)
+		notify(b.firsts[0].wake)
 	}
-	wake(b.freed)
+	notify(b.freed)
 }
 
 func (b *Budget) beginWait(w *memoryWaiter) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/tetratelabs/wazero/api"
+
 	"parley/internal/runner/meter"
 	"parley/sdk/abi"
 )
@@ -144,21 +146,24 @@ func checkImport(i meter.Import) error {
 func importType(i meter.Import) (string, bool) {
 	switch i.Module {
 	case abi.Module:
-		f, ok := abi.Lookup(i.Name)
-		if !ok {
-			return "", false
+		if f, ok := abi.Lookup(i.Name); ok {
+			_, params, results := signature(f)
+			return valueTypes(params) + " -> " + valueTypes(results), true
 		}
-		var params []string
-		for _, p := range strings.Fields(f.Params) {
-			_, typ, _ := strings.Cut(p, ":")
-			params = append(params, typ)
-		}
-		return "(" + strings.Join(params, ", ") + ") -> (" + f.Result + ")", true
 	case wasiModule:
-		t, ok := wasiTypes()[i.Name]
-		return t, ok
+		if f, ok := wazeroWASI()[i.Name]; ok {
+			return valueTypes(f.ParamTypes()) + " -> " + valueTypes(f.ResultTypes()), true
+		}
 	case abortModule:
 		return "(i32, i32, i32, i32) -> ()", i.Name == "abort"
 	}
 	return "", false
+}
+
+func valueTypes(types []api.ValueType) string {
+	names := make([]string, len(types))
+	for i, t := range types {
+		names[i] = api.ValueTypeName(t)
+	}
+	return "(" + strings.Join(names, ", ") + ")"
 }

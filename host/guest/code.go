@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -89,9 +90,7 @@ func (c *sharedCode) release() error {
 func (c *sharedCode) free() error {
 	err := c.runtime.Close(context.Background()) // no attempt is running in it
 	if c.cache != nil {
-		if cerr := c.cache.Close(context.Background()); err == nil {
-			err = cerr
-		}
+		err = cmp.Or(err, c.cache.Close(context.Background()))
 	}
 	c.runtime, c.cache, c.code = nil, nil, nil
 	return err

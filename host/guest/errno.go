@@ -10,53 +10,33 @@ import (
 
 // errnos maps broker errors to the codes that a guest gets. Any other error is abi.ErrRefused.
 var errnos = []struct {
-	err *broker.Error
-	no  abi.Errno
+	no   abi.Errno
+	errs []error
 }{
-	{broker.ErrUnknownConversation, abi.ErrUnknownConversation},
-	{broker.ErrForeignConversation, abi.ErrUnknownConversation},
-	{broker.ErrHandleMissing, abi.ErrUnknownConversation},
-	{broker.ErrConversationEnded, abi.ErrConversationState},
-	{broker.ErrConversationState, abi.ErrConversationState},
-	{broker.ErrTimerState, abi.ErrConversationState},
-	{broker.ErrMoveState, abi.ErrConversationState},
-	{broker.ErrUnknownEntity, abi.ErrUnknownQueue},
-	{broker.ErrUnknownService, abi.ErrUnknownService},
-	{broker.ErrUnknownContract, abi.ErrUnknownContract},
-	{broker.ErrTypeNotInContract, abi.ErrType},
-	{broker.ErrTargetOnly, abi.ErrType},
-	{broker.ErrInitiatorOnly, abi.ErrType},
-	{broker.ErrMessageSize, abi.ErrTooLarge},
-	{broker.ErrPropertySize, abi.ErrTooLarge},
-	{broker.ErrHeaderSize, abi.ErrTooLarge},
-	{broker.ErrPropertyCount, abi.ErrTooLarge},
-	{broker.ErrTraceContextSize, abi.ErrTooLarge},
-	{broker.ErrJobDataSize, abi.ErrTooLarge},
-	{broker.ErrNotJobQueue, abi.ErrNoJob},
-	{broker.ErrNoState, abi.ErrNoState},
-	{broker.ErrNotAvailable, abi.ErrNotAvailable},
-	{broker.ErrInvalid, abi.ErrInvalid},
-	{broker.ErrName, abi.ErrInvalid},
-	{broker.ErrReservedProperty, abi.ErrInvalid},
-	{broker.ErrPropertyValue, abi.ErrInvalid},
-	{broker.ErrLifetime, abi.ErrInvalid},
-	{broker.ErrTimerValue, abi.ErrInvalid},
-	{broker.ErrTimerBeyondLifetime, abi.ErrInvalid},
-	{broker.ErrErrorCode, abi.ErrInvalid},
-	{broker.ErrErrorText, abi.ErrInvalid},
-	{broker.ErrErrorTextLong, abi.ErrInvalid},
-	{broker.ErrDeadLetterSend, abi.ErrInvalid},
-	{broker.ErrDeferDialog, abi.ErrInvalid},
-	{broker.ErrNoSession, abi.ErrInvalid},
-	{broker.ErrDeferDead, abi.ErrInvalid},
-	{broker.ErrDeadLetterAgain, abi.ErrInvalid},
-	{broker.ErrNotForJobs, abi.ErrInvalid},
+	{abi.ErrUnknownConversation, []error{broker.ErrUnknownConversation, broker.ErrForeignConversation, broker.ErrHandleMissing}},
+	{abi.ErrConversationState, []error{broker.ErrConversationEnded, broker.ErrConversationState, broker.ErrTimerState, broker.ErrMoveState}},
+	{abi.ErrUnknownQueue, []error{broker.ErrUnknownEntity}},
+	{abi.ErrUnknownService, []error{broker.ErrUnknownService}},
+	{abi.ErrUnknownContract, []error{broker.ErrUnknownContract}},
+	{abi.ErrType, []error{broker.ErrTypeNotInContract, broker.ErrTargetOnly, broker.ErrInitiatorOnly}},
+	{abi.ErrTooLarge, []error{
+		broker.ErrMessageSize, broker.ErrPropertySize, broker.ErrHeaderSize, broker.ErrPropertyCount, broker.ErrTraceContextSize,
+		broker.ErrJobDataSize,
+	}},
+	{abi.ErrNoJob, []error{broker.ErrNotJobQueue}},
+	{abi.ErrNoState, []error{broker.ErrNoState}},
+	{abi.ErrNotAvailable, []error{broker.ErrNotAvailable}},
+	{abi.ErrInvalid, []error{
+		broker.ErrInvalid, broker.ErrName, broker.ErrReservedProperty, broker.ErrPropertyValue, broker.ErrLifetime, broker.ErrTimerValue,
+		broker.ErrTimerBeyondLifetime, broker.ErrErrorCode, broker.ErrErrorText, broker.ErrErrorTextLong, broker.ErrDeadLetterSend,
+		broker.ErrDeferDialog, broker.ErrNoSession, broker.ErrDeferDead, broker.ErrDeadLetterAgain, broker.ErrNotForJobs,
+	}},
 }
 
 // errnoOf returns the code of the ABI for an error of the broker.
 func errnoOf(err error) abi.Errno {
 	for _, e := range errnos {
-		if errors.Is(err, e.err) {
+		if slices.ContainsFunc(e.errs, func(target error) bool { return errors.Is(err, target) }) {
 			return e.no
 		}
 	}
@@ -67,9 +47,7 @@ func errnoOf(err error) abi.Errno {
 func Refusals() []string {
 	names := []string{abi.ErrRefused.Name()}
 	for _, e := range errnos {
-		if name := e.no.Name(); !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = append(names, e.no.Name())
 	}
 	return names
 }
@@ -81,7 +59,7 @@ func RefusalOf(code string) error {
 	}
 	for _, e := range errnos {
 		if e.no.Name() == code {
-			return e.err
+			return e.errs[0]
 		}
 	}
 	return nil

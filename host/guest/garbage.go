@@ -2,6 +2,7 @@ package guest
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"sync"
@@ -33,7 +34,7 @@ func (p *Plugin) collectorLimit() string {
 }
 
 // ordinaryMemory is what an instance should stay within in the long run. The default limit is higher, for the occasional large file.
-func (o *Options) ordinaryMemory() int64 { return orDefault(o.stated.Memory, smallMemory) }
+func (o *Options) ordinaryMemory() int64 { return cmp.Or(o.stated.Memory, smallMemory) }
 
 // hasDeepStack reports whether an attempt has left a call stack that is too large to keep. Linear memory is no such reason: growth may be a
 // cache, and the budget closes instances when their memory is needed.

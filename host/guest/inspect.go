@@ -1,14 +1,8 @@
 package guest
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"strings"
-	"sync"
-
-	"github.com/tetratelabs/wazero"
-	"github.com/tetratelabs/wazero/api"
 
 	"parley/internal/runner/meter"
 	"parley/internal/runner/packed"
@@ -47,30 +41,4 @@ func Inspect(wasm []byte, limits Limits) (Info, error) {
 		return info, refused("", err)
 	}
 	return info, nil
-}
-
-// wasiTypes is the type of every function of WASI preview 1.
-var wasiTypes = sync.OnceValue(func() map[string]string {
-	ctx := context.Background()
-	r := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter())
-	defer r.Close(ctx)
-	b := r.NewHostModuleBuilder(wasiModule)
-	exportWASI(b)
-	types := make(map[string]string)
-	code, err := b.Compile(ctx)
-	if err != nil {
-		return types
-	}
-	for name, f := range code.ExportedFunctions() {
-		types[name] = "(" + valueTypes(f.ParamTypes()) + ") -> (" + valueTypes(f.ResultTypes()) + ")"
-	}
-	return types
-})
-
-func valueTypes(types []api.ValueType) string {
-	names := make([]string, len(types))
-	for i, t := range types {
-		names[i] = api.ValueTypeName(t)
-	}
-	return strings.Join(names, ", ")
 }

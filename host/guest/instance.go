@@ -67,16 +67,10 @@ type instance struct {
 
 // callContext is the context guests are called with: host functions find their instance in it. It is the instance's own,
 // so a call allocates none. Cancellation goes through the checkpoint, not through it.
-type callContext struct{ in *instance }
-
-// Deadline implements context.Context.
-func (*callContext) Deadline() (time.Time, bool) { return time.Time{}, false }
-
-// Done implements context.Context.
-func (*callContext) Done() <-chan struct{} { return nil }
-
-// Err implements context.Context.
-func (*callContext) Err() error { return nil }
+type callContext struct {
+	context.Context
+	in *instance
+}
 
 // Value implements context.Context.
 func (c *callContext) Value(key any) any {
@@ -146,7 +140,7 @@ func (in *instance) awaitStartOrIdle(on *processors, home *workflow.Functions) *
 func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 	in := &instance{source: rand.Reader, messageVariables: messageVariables, secrets: p.opts.Secrets.current()}
 	in.stdout.secrets, in.stderr.secrets = in.secrets, in.secrets
-	in.call.in, in.output.in = in, in
+	in.call, in.output.in = callContext{context.Background(), in}, in
 	in.plugin = p
 	in.lazy.clock = &in.clock
 	in.files = memfs.New(p.program.files, memfs.Space{Bytes: p.opts.Limits.TmpBytes, Files: p.opts.Limits.TmpFiles}, fileOwner{in})
@@ -166,6 +160,9 @@ func (p *Plugin) newInstance(messageVariables map[string]string) *instance {
 	return in
 }
 
+// startSteps are the start functions in their order, each with its name in errors. A command runs only the first.
+var startSteps = []struct{ export, label string }{{meter.StartExport, "start function"}, {abi.Initialize, abi.Initialize}, {abi.Check, abi.Check}}
+
 // start instantiates the module and runs its start functions. After an error the instance is closed.
 func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline int64) error {
 	p, began := in.plugin, mono()
@@ -174,26 +171,15 @@ func (in *instance) start(ctx context.Context, inv *host.Invocation, deadline in
 	if err := in.createModule(ctx, inv, deadline); err != nil {
 		return err
 	}
-	mod := in.module
-	if start := mod.ExportedFunction(meter.StartExport); start != nil {
-		in.calls = callStack(start)
-		if err := start.CallWithStack(&in.call, nil); err != nil {
-			in.close()
-			return fmt.Errorf("start function: %w", err)
+	for _, step := range startSteps {
+		f := in.module.ExportedFunction(step.export)
+		if f == nil || p.info.Command && step.export != meter.StartExport {
+			continue
 		}
-	}
-	if init := mod.ExportedFunction(abi.Initialize); init != nil && !p.info.Command {
-		in.calls = callStack(init)
-		if err := init.CallWithStack(&in.call, nil); err != nil {
+		in.calls = callStack(f)
+		if err := f.CallWithStack(&in.call, nil); err != nil {
 			in.close()
-			return fmt.Errorf("%s: %w", abi.Initialize, err)
-		}
-	}
-	if check := mod.ExportedFunction(abi.Check); check != nil && !p.info.Command {
-		in.calls = callStack(check)
-		if err := check.CallWithStack(&in.call, nil); err != nil {
-			in.close()
-			return fmt.Errorf("%s: %w", abi.Check, err)
+			return fmt.Errorf("%s: %w", step.label, err)
 		}
 	}
 	in.finishStart()
@@ -239,7 +225,7 @@ func (p *Plugin) moduleConfig(in *instance) wazero.ModuleConfig {
 		WithName("").
 		WithFSConfig(in.mounts()).
 		WithStartFunctions().
-		WithRandSource(randomOf(in)).
+		WithRandSource(readerFunc(in.random)).
 		WithWalltime(func() (int64, int32) {
 			now := in.walltime()
 			return now.Unix(), int32(now.Nanosecond())
@@ -247,9 +233,6 @@ func (p *Plugin) moduleConfig(in *instance) wazero.ModuleConfig {
 		WithNanotime(in.nanotime, sys.ClockResolution(time.Microsecond)).
 		WithOsyield(func() {})
 }
-
-// randomOf is the source of random bytes that wazero itself asks for.
-func randomOf(in *instance) io.Reader { return readerFunc(in.random) }
 
 type readerFunc func([]byte) (int, error)
 

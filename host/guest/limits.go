@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -49,8 +50,8 @@ const (
 // within sets the sizes that l leaves open so that one attempt fits the budget, which may be nil.
 func (l Limits) within(b *Budget) Limits {
 	if b != nil && !b.IsDefault {
-		l.Memory = orDefault(l.Memory, min(max(b.limit/2, smallMemory), DefaultLimits.Memory))
-		l.TmpBytes = orDefault(l.TmpBytes, min(max(b.limit/4, smallMemory), DefaultLimits.TmpBytes))
+		l.Memory = cmp.Or(l.Memory, min(max(b.limit/2, smallMemory), DefaultLimits.Memory))
+		l.TmpBytes = cmp.Or(l.TmpBytes, min(max(b.limit/4, smallMemory), DefaultLimits.TmpBytes))
 	}
 	return l
 }
@@ -63,25 +64,18 @@ const maxMemory = 65_536 * pageSize
 func (l Limits) withDefaults() Limits {
 	d := DefaultLimits
 	return Limits{
-		Memory:      orDefault(l.Memory, d.Memory),
-		Time:        orDefault(l.Time, d.Time),
+		Memory:      cmp.Or(l.Memory, d.Memory),
+		Time:        cmp.Or(l.Time, d.Time),
 		Fuel:        l.Fuel,
-		Output:      orDefault(l.Output, d.Output),
-		Reply:       orDefault(l.Reply, d.Reply),
-		Effects:     orDefault(l.Effects, d.Effects),
-		EffectBytes: orDefault(l.EffectBytes, d.EffectBytes),
-		HostCalls:   orDefault(l.HostCalls, d.HostCalls),
+		Output:      cmp.Or(l.Output, d.Output),
+		Reply:       cmp.Or(l.Reply, d.Reply),
+		Effects:     cmp.Or(l.Effects, d.Effects),
+		EffectBytes: cmp.Or(l.EffectBytes, d.EffectBytes),
+		HostCalls:   cmp.Or(l.HostCalls, d.HostCalls),
 		HTTP:        l.HTTP,
-		TmpBytes:    orDefault(l.TmpBytes, d.TmpBytes),
-		TmpFiles:    orDefault(l.TmpFiles, d.TmpFiles),
+		TmpBytes:    cmp.Or(l.TmpBytes, d.TmpBytes),
+		TmpFiles:    cmp.Or(l.TmpFiles, d.TmpFiles),
 	}
-}
-
-func orDefault[T int | int64 | time.Duration](v, d T) T {
-	if v == 0 {
-		return d
-	}
-	return v
 }
 
 // MaxFuel is the greatest limit of fuel.

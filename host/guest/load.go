@@ -102,8 +102,7 @@ func (p *Plugin) prepare(ctx context.Context) error {
 }
 
 func refused(name string, err error) error {
-	var limit limitError
-	if errors.As(err, &limit) {
+	if limit, ok := errors.AsType[limitError](err); ok {
 		return limitError{refused(name, limit.error)}
 	}
 	if name == "" {

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -55,9 +56,7 @@ type Options struct {
 
 func (o Options) withDefaults() (Options, error) {
 	o.stated, o.Limits = o.Limits, o.Limits.within(o.Budget).withDefaults()
-	if o.Instances == "" {
-		o.Instances = Pooled
-	}
+	o.Instances = cmp.Or(o.Instances, Pooled)
 	if o.Instances != Pooled && o.Instances != Warm && o.Instances != PerAttempt {
 		return o, fmt.Errorf("instances is %q: it must be %q, %q or %q", o.Instances, Pooled, Warm, PerAttempt)
 	}
@@ -83,4 +82,4 @@ func (o Options) withDefaults() (Options, error) {
 }
 
 // startTime is how long an instance may take to start.
-func (o *Options) startTime() time.Duration { return orDefault(o.stated.Time, defaultStartTime) }
+func (o *Options) startTime() time.Duration { return cmp.Or(o.stated.Time, defaultStartTime) }

@@ -175,10 +175,7 @@ func (in *instance) noAnswer() error {
 // exitText describes the guest's exit code and its last output.
 func (in *instance) exitText(code uint32) string {
 	text := fmt.Sprintf("exit code %d", code)
-	if in.failText != "" {
-		return text + ": " + in.failText
-	}
-	if said := lastWords(in.stderr.said()); said != "" {
+	if said := cmp.Or(in.failText, lastWords(in.stderr.said())); said != "" {
 		return text + ": " + said
 	}
 	return in.blame(text)

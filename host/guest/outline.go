@@ -47,12 +47,12 @@ func withoutCompiling(ctx context.Context) context.Context {
 // outlineOf returns the outline of a module that comes from meter.Rewrite. Without canUseOutlines, that is the module itself.
 func outlineOf(wasm []byte) []byte {
 	const trap = "\x03\x00\x00\x0b" // its size, no locals, unreachable, end
-	for r := wasmReader(wasm[8:]); len(r) > 0 && canUseOutlines(); {
-		before := wasm[:len(wasm)-len(r)]
-		if id, content := r.next(1)[0], wasmReader(r.sized()); id == codeSection {
-			count := content.unsigned()
+	for r := (wasmReader{rest: wasm[8:]}); len(r.rest) > 0 && canUseOutlines(); {
+		before := r.readSince(wasm)
+		if id, content := r.byte(), r.sized(); id == codeSection {
+			count, _ := binary.Uvarint(content)
 			bodies := append(binary.AppendUvarint(nil, count), bytes.Repeat([]byte(trap), int(count))...)
-			return slices.Concat(before, binary.AppendUvarint([]byte{codeSection}, uint64(len(bodies))), bodies, r)
+			return slices.Concat(before, binary.AppendUvarint([]byte{codeSection}, uint64(len(bodies))), bodies, r.rest)
 		}
 	}
 	return wasm

@@ -3,7 +3,6 @@ package guest
 import (
 	"context"
 	"encoding/binary"
-	"math"
 	"reflect"
 	"slices"
 	"sync"
@@ -76,11 +75,11 @@ const maxPassiveSegments = 64
 // cutPassiveData splits an unchecked module into copies of its passive segments, and the parts of a module without their content and without the custom
 // sections that the meter drops. There are no segments if the module is malformed or unusual.
 func cutPassiveData(wasm []byte) (rest [][]byte, passiveData map[int][]byte) {
-	r, hasDataCount := &uncheckedReader{rest: wasm}, false
+	r, hasDataCount := &wasmReader{rest: wasm}, false
 	rest = append(rest, r.next(8))
 	for len(r.rest) > 0 {
 		before := r.rest
-		id, content := r.byte(), &uncheckedReader{rest: r.sized()}
+		id, content := r.byte(), &wasmReader{rest: r.sized()}
 		section := [][]byte{r.readSince(before)}
 		switch id {
 		case customSection:
@@ -115,7 +114,7 @@ func cutPassiveData(wasm []byte) (rest [][]byte, passiveData map[int][]byte) {
 const maxParts = 2*maxPassiveSegments + 32
 
 // cutPassiveSegments reads the content of a data section, and returns the parts of a whole one.
-func cutPassiveSegments(r *uncheckedReader) (section [][]byte, passiveData map[int][]byte) {
+func cutPassiveSegments(r *wasmReader) (section [][]byte, passiveData map[int][]byte) {
 	const active, passive = 0, 1
 	passiveData = map[int][]byte{}
 	uncopied := r.rest
@@ -144,40 +143,3 @@ func cutPassiveSegments(r *uncheckedReader) (section [][]byte, passiveData map[i
 	}
 	return slices.Insert(section, 0, binary.AppendUvarint([]byte{dataSection}, uint64(size))), passiveData
 }
-
-// uncheckedReader reads a module that may be malformed. After a failure, nothing is left to read.
-type uncheckedReader struct {
-	rest   []byte
-	failed bool
-}
-
-func (r *uncheckedReader) next(n uint32) (b []byte) {
-	if uint64(n) > uint64(len(r.rest)) {
-		r.rest, r.failed = nil, true
-		return nil
-	}
-	b, r.rest = r.rest[:n], r.rest[n:]
-	return b
-}
-
-func (r *uncheckedReader) byte() byte {
-	if b := r.next(1); b != nil {
-		return b[0]
-	}
-	return 0
-}
-
-func (r *uncheckedReader) u32() uint32 {
-	value, n := binary.Uvarint(r.rest)
-	if n <= 0 || n > binary.MaxVarintLen32 || value > math.MaxUint32 {
-		r.rest, r.failed = nil, true
-		return 0
-	}
-	r.rest = r.rest[n:]
-	return uint32(value)
-}
-
-func (r *uncheckedReader) sized() []byte { return r.next(r.u32()) }
-
-// readSince returns what was read since before was the rest.
-func (r *uncheckedReader) readSince(before []byte) []byte { return before[:len(before)-len(r.rest)] }

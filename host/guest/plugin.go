@@ -132,10 +132,7 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 	case p.pool.passToWaiter(in):
 	default:
 		p.pool.put(in)
-		select {
-		case p.idled <- struct{}{}:
-		default:
-		}
+		notify(p.idled)
 	}
 	return false
 }
@@ -177,13 +174,14 @@ func (p *Plugin) keeps(in *instance) bool {
 // leave ends a Run. The last one of a closing plugin tells Close.
 func (p *Plugin) leave() {
 	if p.running.Add(-1) == 0 && p.closing.Load() {
-		p.signalFinished()
+		notify(p.finished)
 	}
 }
 
-func (p *Plugin) signalFinished() {
+// notify sends on a channel with a capacity of 1, unless it is full.
+func notify(c chan<- struct{}) {
 	select {
-	case p.finished <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -236,8 +234,7 @@ func (p *Plugin) Close(ctx context.Context) error {
 	}
 	p.CloseIdle(0)
 	p.opts.Budget.join(p, false)
-	err := p.program.release()
-	if err != nil {
+	if err := p.program.release(); err != nil {
 		return fmt.Errorf("close plugin %s: %w", p.opts.Name, err)
 	}
 	return nil

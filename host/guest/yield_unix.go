@@ -3,6 +3,7 @@
 package guest
 
 import (
+	"cmp"
 	"os"
 	"runtime"
 	"sync"
@@ -56,8 +57,5 @@ func (p *selfPipe) park() error {
 		written = true
 		return failed != nil
 	})
-	if err != nil {
-		return err
-	}
-	return failed
+	return cmp.Or(err, failed)
 }

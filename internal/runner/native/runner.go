@@ -69,6 +69,11 @@ func New(h Handler, o Options) (*Runner, error) {
 // Digest implements host.Runner.
 func (*Runner) Digest() string { return Digest }
 
+// Inspect implements host.Inspected.
+func (r *Runner) Inspect() host.Inspection {
+	return host.Inspection{Limits: model.AttemptLimits{Time: r.opts.Timeout}}
+}
+
 // CloseIdle implements host.IdleCloser.
 func (r *Runner) CloseIdle(keep int) {
 	r.workers.shrink(keep)

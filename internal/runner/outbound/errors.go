@@ -59,8 +59,6 @@ func (e *StoppedError) Unwrap() error { return e.Err }
 // errorType classifies err for the attribute error.type of a span.
 func errorType(err error) string {
 	switch {
-	case err == nil:
-		return ""
 	case errors.Is(err, ErrCircuitOpen):
 		return "circuit_open"
 	case errors.Is(err, ErrUnreachable):

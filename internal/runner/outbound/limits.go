@@ -3,8 +3,6 @@ package outbound
 import (
 	"cmp"
 	"time"
-
-	"parley/internal/text/limittext"
 )
 
 // Limits bound the calls of one attempt. A zero field has the default.
@@ -18,14 +16,6 @@ type Limits struct {
 
 // DefaultLimits are the limits of a plugin that sets none. PluginRules relaxes them for transfers.
 var DefaultLimits = Limits{Calls: 100, Open: 16, Request: 1 << 20, Response: 4 << 20, Time: 10 * time.Second}
-
-// CheckRequest returns an ErrTooLarge for a request of more bytes than allowed.
-func (l Limits) CheckRequest(size int) error {
-	if size > l.Request {
-		return tooLarge("http_request", "the request has %d bytes, and limits.http_request is %d; %s", size, l.Request, limittext.RaiseSize("http_request", size))
-	}
-	return nil
-}
 
 // WithDefaults fills in the zero fields.
 func (l Limits) WithDefaults() Limits {

@@ -151,10 +151,10 @@ func (s *Session) newCall(req *model.HTTPRequest, bodyToCome int) (*Call, error)
 // CheckSize records the size of a request for Usage, and returns an ErrTooLarge if it is above the limit.
 func (s *Session) CheckSize(size int) error {
 	s.usage.HTTPRequest = max(s.usage.HTTPRequest, size)
-	if s.rules.anyRequest {
-		return nil
+	if limit := s.rules.Limits.Request; size > limit && !s.rules.anyRequest {
+		return tooLarge("http_request", "the request has %d bytes, and limits.http_request is %d; %s", size, limit, limittext.RaiseSize("http_request", size))
 	}
-	return s.rules.Limits.CheckRequest(size)
+	return nil
 }
 
 func (s *Session) add(c *Call) {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -27,15 +28,11 @@ func parseURL(url string) (*pgxpool.Config, error) {
 	conn := config.ConnConfig
 	// Unnamed statements also work through PgBouncer in transaction mode; prepare names them where that is possible.
 	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
-	if conn.ConnectTimeout == 0 {
-		conn.ConnectTimeout = connectTimeout
-	}
+	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, connectTimeout)
 	if conn.ValidateConnect == nil { // a connection to a standby would stay there, and never work
 		conn.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
 	}
-	if conn.RuntimeParams["application_name"] == "" {
-		conn.RuntimeParams["application_name"] = "parley"
-	}
+	conn.RuntimeParams["application_name"] = cmp.Or(conn.RuntimeParams["application_name"], "parley")
 	// The SDKs parse the text form of values.
 	conn.RuntimeParams["client_encoding"], conn.RuntimeParams["DateStyle"] = "UTF8", "ISO"
 	return config, nil

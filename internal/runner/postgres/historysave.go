@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -72,9 +73,8 @@ func (h *history) saveEach(ctx context.Context, queue string, readAt time.Time, 
 		})
 		return h.saveEach(ctx, queue, readAt, []jobhistory.Row{row}, rejected)
 	}
-	if rejected.IDs = append(rejected.IDs, rows[0].ID); rejected.Cause == "" {
-		rejected.Cause = rejection.cause
-	}
+	rejected.IDs = append(rejected.IDs, rows[0].ID)
+	rejected.Cause = cmp.Or(rejected.Cause, rejection.cause)
 	return nil
 }
 

@@ -143,7 +143,7 @@ func (s *sweeper) sweepAfter(ctx context.Context, ordinal int64) (waiting int64,
 	last := ordinal // the ordinal of the last receipt listed
 	for more := true; more; {
 		var page []listedReceipt
-		if page, source, err = s.list(ctx, last); err != nil {
+		if page, source, err = collectAll[listedReceipt](ctx, s.Database, listPendingSQL, last, sweepPage); err != nil {
 			return 0, s.recovery.holdOn(err)
 		}
 		if more = len(page) == sweepPage; len(page) > 0 {
@@ -178,12 +178,15 @@ type listedReceipt struct {
 	Ordinal int64
 }
 
-func (s *sweeper) list(ctx context.Context, after int64) (page []listedReceipt, source string, err error) {
-	source, err = s.collect(ctx, func(rows pgx.Rows) (err error) {
-		page, err = pgx.CollectRows(rows, pgx.RowToStructByPos[listedReceipt])
+const listPendingSQL = "SELECT n, queue, ordinal FROM parley.list_pending($1, $2)"
+
+// collectAll is collect for all rows. It needs the columns in the order of Row's fields.
+func collectAll[Row any](ctx context.Context, d *Database, query string, args ...any) (found []Row, source string, err error) {
+	source, err = d.collect(ctx, func(rows pgx.Rows) (err error) {
+		found, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Row])
 		return err
-	}, "SELECT n, queue, ordinal FROM parley.list_pending($1, $2)", after, sweepPage)
-	return page, source, err
+	}, query, args...)
+	return found, source, err
 }
 
 // collect passes the rows of a query to read, and returns the source of the database that answered.

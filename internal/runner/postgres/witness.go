@@ -1,10 +1,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"time"
-
-	"github.com/jackc/pgx/v5"
 )
 
 // forgottenBefore is the pseudo receipt number for which the broker returns the time up to which it has forgotten receipts.
@@ -21,14 +20,6 @@ type witness struct {
 
 const witnessesSQL = "SELECT queue, n, applied_at, lost_lately FROM parley.list_witnesses()"
 
-func (d *Database) readWitnesses(ctx context.Context, query string, args ...any) (found []witness, source string, err error) {
-	source, err = d.collect(ctx, func(rows pgx.Rows) (err error) {
-		found, err = pgx.CollectRows(rows, pgx.RowToStructByPos[witness])
-		return err
-	}, query, args...)
-	return found, source, err
-}
-
 // isMissing reports whether Redis neither has w nor has forgotten it.
 func (d *Database) isMissing(ctx context.Context, source string, w *witness) (bool, error) {
 	if w.Number == nil {
@@ -40,7 +31,7 @@ func (d *Database) isMissing(ctx context.Context, source string, w *witness) (bo
 
 // hasLostReceipts reports whether a queue has lost writes older than the horizon, whether or not a sweep has noticed.
 func (d *Database) hasLostReceipts(ctx context.Context, queue string) (bool, error) {
-	found, source, err := d.readWitnesses(ctx, witnessesSQL+" WHERE queue = $1", queue)
+	found, source, err := collectAll[witness](ctx, d, witnessesSQL+" WHERE queue = $1", queue)
 	if err != nil || len(found) == 0 {
 		return false, err
 	}
@@ -52,15 +43,13 @@ func (d *Database) hasLostReceipts(ctx context.Context, queue string) (bool, err
 
 // checkWitnesses reports each queue for which Redis has lost writes older than the horizon. It returns how many did in the last day.
 func (s *sweeper) checkWitnesses(ctx context.Context) (rewound int64, err error) {
-	witnesses, source, err := s.readWitnesses(ctx, witnessesSQL)
+	witnesses, source, err := collectAll[witness](ctx, s.Database, witnessesSQL)
 	for _, w := range witnesses {
 		lost, failed := s.checkWitness(ctx, source, &w)
 		if lost || w.LostLately {
 			rewound++
 		}
-		if err == nil {
-			err = failed
-		}
+		err = cmp.Or(err, failed)
 	}
 	return rewound, err
 }

@@ -18,9 +18,8 @@ func Offset(document []byte) int {
 
 // syntaxOffset returns the offset in encoding/json's error for an invalid document.
 func syntaxOffset(document []byte) int {
-	var syntax *json.SyntaxError
-	if !errors.As(json.Unmarshal(document, new(json.RawMessage)), &syntax) {
-		return len(document)
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(document, new(json.RawMessage))); ok {
+		return int(syntax.Offset)
 	}
-	return int(syntax.Offset)
+	return len(document)
 }

@@ -173,5 +173,12 @@ func (p *Pusher) Digest() string {
 	return hex.EncodeToString(sum[:])
 }
 
+// Inspect implements host.Inspected. Time is the only limit that a push plugin can set.
+func (p *Pusher) Inspect() host.Inspection {
+	state := p.options.Client.Inspect(&p.rules, p.redact)
+	state.CallsOut, state.Limits = true, model.AttemptLimits{HTTPTime: p.rules.Limits.Time}
+	return state
+}
+
 // Close implements host.Runner. The client belongs to the caller.
 func (*Pusher) Close(context.Context) error { return nil }

@@ -57,7 +57,9 @@ func (s *Redactor) AddURL(address string) {
 	}
 	s.Add(":" + password + "@")
 	s.Add(password)
-	s.Add(unescaped(password))
+	if unescaped, err := url.PathUnescape(password); err == nil {
+		s.Add(unescaped)
+	}
 }
 
 // URLPassword returns the password of a URL as it is written there, or "".
@@ -82,12 +84,4 @@ func (s *Redactor) Add(word string) {
 		s.words = append(s.words, word)
 		s.finder = secrettext.NewFinder(s.words)
 	}
-}
-
-func unescaped(s string) string {
-	u, err := url.PathUnescape(s)
-	if err != nil {
-		return s
-	}
-	return u
 }

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -121,7 +122,7 @@ func oneUnit(all []Message) error {
 func (m *Message) group() string {
 	switch {
 	case m.ConversationHandle != "":
-		return "g:" + first(m.ConversationGroupID, m.ConversationHandle)
+		return "g:" + cmp.Or(m.ConversationGroupID, m.ConversationHandle)
 	case m.SessionID != "":
 		return "s:" + m.SessionID
 	}
@@ -130,10 +131,7 @@ func (m *Message) group() string {
 
 // refusable returns the ABI functions whose effects a broker can reject.
 func refusable() []string {
-	names := []string{endError, timerCron, "queue_peek", "dialog_retained"}
-	for _, name := range functions {
-		names = append(names, name)
-	}
+	names := slices.AppendSeq([]string{endError, timerCron, "queue_peek", "dialog_retained"}, maps.Values(functions))
 	slices.Sort(names)
 	return names
 }
@@ -157,12 +155,8 @@ func (f *File) checkWant(w *Want, at []any) error {
 	if w.Result != "" && w.ResultBase64 != nil {
 		return f.refuse(errors.New("state only one of result and result_base64"), at, "result_base64")
 	}
-	known := []string{endError, timerCron}
-	for kind, name := range functions {
-		if !strings.HasPrefix(name, "state_") && kind != 0 {
-			known = append(known, name)
-		}
-	}
+	known := slices.AppendSeq([]string{endError, timerCron}, maps.Values(functions))
+	known = slices.DeleteFunc(known, func(name string) bool { return strings.HasPrefix(name, "state_") })
 	slices.Sort(known)
 	for i := range w.Effects {
 		e := &w.Effects[i]

@@ -2,6 +2,7 @@ package cases
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -60,7 +61,7 @@ func cutEllipsis(text string) (start string, found bool) {
 
 // want compares the fields that the case sets.
 func (c *comparison) want(want, got *Want) {
-	if outcome := first(want.Outcome, Committed); outcome != got.Outcome {
+	if outcome := cmp.Or(want.Outcome, Committed); outcome != got.Outcome {
 		why := got.Outcome
 		for _, more := range []string{got.LastError, got.Reason, got.Description} {
 			if more != "" {
@@ -163,12 +164,11 @@ func (c *comparison) effect(field string, want, got *Effect, i int) {
 		key, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		switch key {
 		case "", "body_base64", "body_file":
-			continue
 		case "body":
 			c.body(field+".body", want.body(), got.body(), "effects", i, "body")
-			continue
+		default:
+			c.value(field+"."+key, w.FieldByIndex(f.Index), g.FieldByIndex(f.Index), "effects", i, key)
 		}
-		c.value(field+"."+key, w.FieldByIndex(f.Index), g.FieldByIndex(f.Index), "effects", i, key)
 	}
 }
 

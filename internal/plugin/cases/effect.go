@@ -1,13 +1,14 @@
 package cases
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/model"
+	"parley/internal/text/english"
 )
 
 // Effect is one effect that a handler staged, named after the ABI function that stages it. Its other keys match those
@@ -89,15 +90,12 @@ func nameOf(e *model.Effect) string {
 	case e.Kind == model.EffectTimer && e.Cron != "":
 		return timerCron
 	}
-	if name := functions[e.Kind]; name != "" {
-		return name
-	}
-	return fmt.Sprintf("effect %d", e.Kind)
+	return cmp.Or(functions[e.Kind], fmt.Sprintf("effect %d", e.Kind))
 }
 
 // about returns the name that distinguishes e from other effects of its function: a queue, service, conversation or
 // state key.
-func about(e *model.Effect) string { return first(e.Queue, e.To, e.Key, e.Conversation) }
+func about(e *model.Effect) string { return cmp.Or(e.Queue, e.To, e.Key, e.Conversation) }
 
 // effectOf converts e to the case file format.
 func effectOf(e *model.Effect) Effect {
@@ -161,8 +159,5 @@ func (e *Effect) String() string {
 			text += " " + more
 		}
 	}
-	if len(text) > shown {
-		text = strings.ToValidUTF8(text[:shown], "") + "…"
-	}
-	return text
+	return english.Truncate(text, shown)
 }

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -157,12 +158,12 @@ func (f *File) Line(c *Case) int {
 // setup returns c's Setup with the file's defaults applied.
 func (f *File) setup(c *Case) Setup {
 	s := c.Setup
-	s.Queue = first(s.Queue, f.Queue, DefaultQueue)
-	s.Clock = first(s.Clock, f.Clock, DefaultClock)
-	s.Seed = first(s.Seed, f.Seed)
-	s.Instances = first(s.Instances, f.Instances)
+	s.Queue = cmp.Or(s.Queue, f.Queue, DefaultQueue)
+	s.Clock = cmp.Or(s.Clock, f.Clock, DefaultClock)
+	s.Seed = cmp.Or(s.Seed, f.Seed)
+	s.Instances = cmp.Or(s.Instances, f.Instances)
 	s.Jobs = s.Jobs || f.Jobs
-	s.Limits = first(s.Limits, f.Limits)
+	s.Limits = cmp.Or(s.Limits, f.Limits)
 	if s.Capabilities == nil {
 		s.Capabilities = f.Capabilities
 	}
@@ -180,16 +181,6 @@ func joined(all, own map[string]string) map[string]string {
 	maps.Copy(both, all)
 	maps.Copy(both, own)
 	return both
-}
-
-// first returns the first non-zero value.
-func first[T comparable](values ...T) (stated T) {
-	for _, v := range values {
-		if v != stated {
-			return v
-		}
-	}
-	return stated
 }
 
 // beside resolves a path relative to the file's folder.

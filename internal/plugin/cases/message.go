@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"time"
@@ -100,18 +101,15 @@ var kinds = map[string]broker.Kind{
 func (m *Message) message() broker.Message {
 	b := broker.Message{
 		SequenceNumber: int64(m.SequenceNumber), MessageID: m.MessageID, SessionID: m.SessionID,
-		Kind: first(kinds[m.MessageType], broker.KindApp), Type: first(m.MessageType, broker.TypeDefault),
-		Conversation: m.ConversationHandle, Group: m.ConversationGroupID, MessageSeq: -1,
-		Service: m.Service, FarService: m.FarService, Contract: m.Contract, Validation: first(m.Validation, "N"),
-		Priority: first(m.Priority, defaultPriority), Status: broker.Status(first(m.Status, string(broker.StatusReady))),
+		Kind: cmp.Or(kinds[m.MessageType], broker.KindApp), Type: cmp.Or(m.MessageType, broker.TypeDefault),
+		Conversation: m.ConversationHandle, Group: cmp.Or(m.ConversationGroupID, m.ConversationHandle), MessageSeq: -1,
+		Service: m.Service, FarService: m.FarService, Contract: m.Contract, Validation: cmp.Or(m.Validation, "N"),
+		Priority: cmp.Or(m.Priority, defaultPriority), Status: broker.Status(cmp.Or(m.Status, string(broker.StatusReady))),
 		EnqueuedAt: m.EnqueuedTime, ExpiresAt: m.ExpiresAt, DeliveryCount: m.DeliveryCount, PoisonCount: m.RollbackCount,
 		Body: m.body(), StandardProperties: m.standard(),
 	}
 	if m.MessageSequenceNumber != nil {
 		b.MessageSeq = int64(*m.MessageSequenceNumber)
-	}
-	if b.Conversation != "" && b.Group == "" {
-		b.Group = b.Conversation
 	}
 	b.Properties, b.PropertyTypes = m.properties()
 	if m.Source != "" || m.Dead.Reason != "" {

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,7 +25,7 @@ func (j *workflowJob) mock(named func(Mock) bool) (Mock, bool) {
 
 func (j *workflowJob) mockStep(name string) (result, failure string, found bool) {
 	mock, found := j.mock(func(m Mock) bool { return m.Step == name })
-	return first(mock.Result, mock.Cause), mock.Error, found
+	return cmp.Or(mock.Result, mock.Cause), mock.Error, found
 }
 
 // mockChildren gives each child that a commit has started its mock, in the order of the calls.

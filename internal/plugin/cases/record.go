@@ -64,13 +64,10 @@ func messageOf(m *broker.Message) Message {
 	out := Message{
 		SequenceNumber: int(m.SequenceNumber), ConversationHandle: m.Conversation, ConversationGroupID: m.Group, Service: m.Service, FarService: m.FarService,
 		Contract: m.Contract, Priority: m.Priority, EnqueuedTime: m.EnqueuedAt.UTC(), DeliveryCount: m.DeliveryCount, RollbackCount: m.PoisonCount,
-	}
-	if !m.ExpiresAt.IsZero() {
-		out.ExpiresAt = m.ExpiresAt.UTC()
+		ExpiresAt: m.ExpiresAt.UTC(),
 	}
 	if m.Conversation != "" {
-		number := int(m.MessageSeq)
-		out.MessageSequenceNumber = &number
+		out.MessageSequenceNumber = new(int(m.MessageSeq))
 	}
 	if m.Validation != "N" {
 		out.Validation = m.Validation

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -33,7 +34,7 @@ func (w *world) retain(s *model.Settlement) {
 func (w *world) retainSent(handle string, out *broker.Outgoing) {
 	c := w.conversation(handle)
 	m := broker.Message{
-		Conversation: handle, Kind: broker.KindApp, Type: first(out.Type, broker.TypeDefault), MessageID: out.MessageID, Body: slices.Clone(out.Body),
+		Conversation: handle, Kind: broker.KindApp, Type: cmp.Or(out.Type, broker.TypeDefault), MessageID: out.MessageID, Body: slices.Clone(out.Body),
 		Properties: out.Properties, PropertyTypes: out.PropertyTypes, StandardProperties: out.StandardProperties, EnqueuedAt: w.now,
 	}
 	for i := range c.retained {

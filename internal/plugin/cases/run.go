@@ -189,7 +189,7 @@ func (w *world) steps(ctx context.Context, f *File, i int, runner stepRunner) (*
 			break
 		}
 		found := under("want")
-		found.want(first(s.Want, &Want{}), &got)
+		found.want(cmp.Or(s.Want, &Want{}), &got)
 		res.Differences = append(res.Differences, found.found...)
 	}
 	return res, nil
@@ -233,7 +233,7 @@ func (w *world) settle(res *host.Result) Want {
 	got := WantOf(res)
 	got.setTelemetry(res)
 	if w.unit.Group != "" && !w.jobs { // a job's state ends with it
-		got.SetState(w.state())
+		got.SetState(w.states[w.unit.Group])
 	}
 	for _, e := range res.Settlement.Effects {
 		if e.Kind == model.EffectJobResult && got.Outcome == Committed {
@@ -257,8 +257,7 @@ func WantOf(res *host.Result) Want {
 	case model.VerdictRollback:
 		got.Outcome, got.LastError = RolledBack, s.FailReason+": "+s.FailText
 		if s.Pause >= 0 {
-			pause := config.Duration(s.Pause)
-			got.RetryAfter = &pause
+			got.RetryAfter = new(config.Duration(s.Pause))
 		}
 	default:
 		got.Outcome = Released

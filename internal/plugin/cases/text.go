@@ -21,9 +21,6 @@ func Text(v any) ([]byte, error) {
 	if err := w.Encode(n); err != nil {
 		return nil, err
 	}
-	if strings.IndexFunc(b.String(), hidden) < 0 {
-		return b.Bytes(), nil
-	}
 	var shown bytes.Buffer
 	for _, r := range b.String() {
 		switch {

@@ -35,7 +35,7 @@ func Try(ctx context.Context, p *guest.Plugin, queue *broker.QueueSettings, now 
 		defer job.close()
 	}
 	message := messageOf(&broker.Message{
-		MessageID: first(m.MessageID, "test-"+rand.Text()), SessionID: m.SessionID, Type: m.Type, Body: m.Body, Priority: m.Priority,
+		MessageID: cmp.Or(m.MessageID, "test-"+rand.Text()), SessionID: m.SessionID, Type: m.Type, Body: m.Body, Priority: m.Priority,
 		Properties: m.Properties, PropertyTypes: m.PropertyTypes, StandardProperties: m.StandardProperties,
 	})
 	return w.play(ctx, &Step{Messages: []Message{message}}, true, job, run)

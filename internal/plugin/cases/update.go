@@ -2,6 +2,7 @@ package cases
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -63,7 +64,7 @@ func (w *Want) keys(old *Want) *Want {
 	if old == nil || old.Spans == nil {
 		n.Spans = nil
 	}
-	if old == nil || first(old.Outcome, Committed) != w.Outcome {
+	if old == nil || cmp.Or(old.Outcome, Committed) != w.Outcome {
 		return &n
 	}
 	if old.Effects == nil {

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,8 +87,8 @@ func isWorkflow(module guest.Info) bool {
 
 // workflow compares what only a workflow has. One that fails passes only a step that expects that.
 func (c *comparison) workflow(want, got *Want) {
-	if status := first(want.Status, got.Status); status != got.Status || want.Status == "" && got.Status == string(broker.JobFailed) && got.Outcome == Committed {
-		c.differ("status", first(want.Status, "no failure"), first(got.Status, nothing)+" "+got.LastError+got.WaitsFor, "status")
+	if status := cmp.Or(want.Status, got.Status); status != got.Status || want.Status == "" && got.Status == string(broker.JobFailed) && got.Outcome == Committed {
+		c.differ("status", cmp.Or(want.Status, "no failure"), cmp.Or(got.Status, nothing)+" "+got.LastError+got.WaitsFor, "status")
 		return
 	}
 	if want.WaitsFor != "" && !matches(want.WaitsFor, got.WaitsFor) {

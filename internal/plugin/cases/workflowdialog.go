@@ -73,7 +73,7 @@ func (j *workflowJob) sendReply(ctx context.Context, r *Reply) error {
 		}
 	}
 	if oldest == "" {
-		return fmt.Errorf("the workflow has no open dialog named %q; it waits for %s", r.Dialog, first(j.job.WaitsFor, nothing))
+		return fmt.Errorf("the workflow has no open dialog named %q; it waits for %s", r.Dialog, cmp.Or(j.job.WaitsFor, nothing))
 	}
 	return j.signalReply(ctx, cmp.Or(awaited, oldest), r.encode())
 }

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,7 +65,7 @@ func (j *workflowJob) takes(s *Step) bool {
 		return false
 	}
 	m := &s.Messages[0]
-	return m.ConversationHandle == "" && first(m.SessionID, m.MessageID) == m.MessageID
+	return m.ConversationHandle == "" && cmp.Or(m.SessionID, m.MessageID) == m.MessageID
 }
 
 // play does what a step of the case says, and runs the workflow until it waits or ends.

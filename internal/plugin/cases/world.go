@@ -95,8 +95,8 @@ func (w *world) begin(s *Step, first bool) error {
 // makeJob gives the message of a job queue its session, which is the job's own.
 func (w *world) makeJob(messages []Message) error {
 	m := &messages[0]
-	m.MessageID = first(m.MessageID, fmt.Sprintf("m-%d", first(int64(m.SequenceNumber), w.sequence+1)))
-	if len(messages) > 1 || m.ConversationHandle != "" || first(m.SessionID, m.MessageID) != m.MessageID {
+	m.MessageID = cmp.Or(m.MessageID, fmt.Sprintf("m-%d", cmp.Or(int64(m.SequenceNumber), w.sequence+1)))
+	if len(messages) > 1 || m.ConversationHandle != "" || cmp.Or(m.SessionID, m.MessageID) != m.MessageID {
 		return errors.New("with jobs: true, a step has one message, without a session_id or a conversation")
 	}
 	m.SessionID = m.MessageID
@@ -119,8 +119,7 @@ func (w *world) fire(handle string) (m Message, err error) {
 		m.Properties = map[string]config.Value{model.PropertyPlanned: {Text: strconv.FormatInt(planned.UnixMilli(), 10)}}
 	}
 	m.MessageType, m.ConversationHandle, m.ConversationGroupID = broker.TypeDialogTimer, handle, c.last.Group
-	m.MessageSequenceNumber = new(int)
-	*m.MessageSequenceNumber = -1 // it has no place in the sequence
+	m.MessageSequenceNumber = new(-1) // it has no place in the sequence
 	return m, nil
 }
 
@@ -128,22 +127,20 @@ func (w *world) fire(handle string) (m Message, err error) {
 func (w *world) arrive(m *Message) broker.Message {
 	b := m.message()
 	b.Status = broker.StatusLocked
-	if b.SequenceNumber == 0 {
-		b.SequenceNumber = w.sequence + 1
-	}
+	b.SequenceNumber = cmp.Or(b.SequenceNumber, w.sequence+1)
 	w.sequence = max(w.sequence, b.SequenceNumber)
-	b.MessageID = first(b.MessageID, fmt.Sprintf("m-%d", b.SequenceNumber))
-	b.EnqueuedAt = first(b.EnqueuedAt, w.now)
+	b.MessageID = cmp.Or(b.MessageID, fmt.Sprintf("m-%d", b.SequenceNumber))
+	b.EnqueuedAt = cmp.Or(b.EnqueuedAt, w.now)
 	b.StoredUID = w.uid
 	if w.jobs {
-		b.JobUID = first(w.uid, b.MessageID)
+		b.JobUID = cmp.Or(w.uid, b.MessageID)
 	}
 	if b.Conversation == "" {
 		return b
 	}
 	c := w.conversation(b.Conversation)
-	b.Service, b.FarService = first(b.Service, c.last.Service), first(b.FarService, c.last.FarService)
-	b.Contract = first(b.Contract, c.last.Contract)
+	b.Service, b.FarService = cmp.Or(b.Service, c.last.Service), cmp.Or(b.FarService, c.last.FarService)
+	b.Contract = cmp.Or(b.Contract, c.last.Contract)
 	if m.MessageSequenceNumber == nil {
 		b.MessageSeq = c.next
 	}
@@ -184,7 +181,7 @@ func (w *world) commit(s model.Settlement) {
 		case model.EffectDeleteState:
 			delete(w.states[w.unit.Group], e.Key)
 		case model.EffectBegin:
-			group := first(e.Group, e.Conversation)
+			group := cmp.Or(e.Group, e.Conversation)
 			w.conversation(e.Conversation).last = broker.Message{Group: group, Service: e.From, FarService: e.To, Contract: e.Contract}
 		case model.EffectTimer, model.EffectCancelTimer:
 			w.setTimer(e)
@@ -221,12 +218,9 @@ func (w *world) end(handle string) {
 	delete(w.states, "g:"+group)
 }
 
-// state is that of the unit's group.
-func (w *world) state() map[string][]byte { return w.states[w.unit.Group] }
-
 // refused returns the error that the step configures for function, either for all names or for name.
 func (w *world) refused(function, name string) error {
-	code := first(w.refuse[function+" "+name], w.refuse[function])
+	code := cmp.Or(w.refuse[function+" "+name], w.refuse[function])
 	if code == "" {
 		return nil
 	}
@@ -314,7 +308,7 @@ func (w *world) Peek(_ context.Context, path string, from int64, limit int) (fou
 	}
 	for i := range messages {
 		m := messages[i].message()
-		m.SequenceNumber = first(m.SequenceNumber, int64(i+1))
+		m.SequenceNumber = cmp.Or(m.SequenceNumber, int64(i+1))
 		if m.SequenceNumber >= from && len(found) < limit {
 			found = append(found, m)
 		}

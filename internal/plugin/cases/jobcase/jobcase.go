@@ -99,7 +99,7 @@ func (r *recorder) record() (gaps []string) {
 			}
 		case e.Kind.IsOutcome():
 			r.end(e)
-			if command := r.history.Command(e.Command); !command.IsDialog() && !utf8.Valid(r.dataOf(command, e)) {
+			if command := r.history.Command(e.Command); !command.IsDialog() && !utf8.Valid(r.history.Result(e)) {
 				gaps = append(gaps, "the bytes that "+command.String()+" got, which are not UTF-8")
 			}
 		case e.Kind == journal.KindCancel:
@@ -107,14 +107,6 @@ func (r *recorder) record() (gaps []string) {
 		}
 	}
 	return gaps
-}
-
-// dataOf returns the result, error or signal that ended a command.
-func (r *recorder) dataOf(command, outcome *journal.Entry) []byte {
-	if command.Kind == journal.KindAwait && outcome.Kind == journal.KindResolved {
-		return r.history.Entries[outcome.SignalIndex()].Data
-	}
-	return outcome.Data
 }
 
 func (r *recorder) begin(n int, command *journal.Entry) {

@@ -40,11 +40,7 @@ func denialRemedy(f *config.File, i int, m *manifest.Manifest) func(guest.Capabi
 
 func requests(m *manifest.Manifest, c guest.Capability) bool {
 	requestsAnyOrigin := strings.HasPrefix(string(c), string(guest.ToHTTP)) && slices.Contains(m.Capabilities, manifest.AnyHTTP)
-	return requestsAnyOrigin || covers(m.Capabilities, c)
-}
-
-func covers(capabilities []string, c guest.Capability) bool {
-	return slices.ContainsFunc(capabilities, func(listed string) bool { return guest.Capability(listed).Grants(c) })
+	return requestsAnyOrigin || manifest.Covers(m.Capabilities, c)
 }
 
 // grantingLine returns the line of a config entry that grants c, along with its other secrets if c is one, or "" if it has c already.
@@ -52,7 +48,7 @@ func grantingLine(entry *config.Plugin, c guest.Capability) string {
 	name, isSecret := strings.CutPrefix(string(c), string(guest.SecretOf))
 	_, hasSecret := entry.Secrets[name]
 	switch {
-	case isSecret && hasSecret, covers(entry.Capabilities, c):
+	case isSecret && hasSecret, manifest.Covers(entry.Capabilities, c):
 		return ""
 	case isSecret:
 		sources := []string{name + ": env:" + name}

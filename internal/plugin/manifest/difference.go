@@ -26,9 +26,14 @@ func (m *Manifest) Difference(granted, unlisted []string) (added, dropped []stri
 // beyond returns the capabilities in list that granted does not cover.
 func beyond(list, granted []string) (more []string) {
 	for _, c := range list {
-		if !slices.ContainsFunc(granted, func(g string) bool { return guest.Capability(g).Grants(guest.Capability(c)) }) {
+		if !Covers(granted, guest.Capability(c)) {
 			more = append(more, c)
 		}
 	}
 	return more
+}
+
+// Covers reports whether one of the listed capabilities grants c.
+func Covers(listed []string, c guest.Capability) bool {
+	return slices.ContainsFunc(listed, func(g string) bool { return guest.Capability(g).Grants(c) })
 }

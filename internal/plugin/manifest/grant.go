@@ -82,17 +82,12 @@ func (m *Manifest) spareSecrets(p *config.Plugin) (spare []string) {
 // p's limits from the requested ones.
 func (m *Manifest) missing(p *config.Plugin) (missing, lines []string) {
 	granted := slices.Clone(p.Capabilities)
-	secrets := maps.Clone(p.Secrets)
-	if secrets == nil {
-		secrets = map[string]config.Secret{}
-	}
+	secrets := maps.Collect(maps.All(p.Secrets)) // never nil
 	for _, c := range m.Capabilities {
 		name, secret := strings.CutPrefix(c, string(guest.SecretOf))
 		_, there := p.Secrets[name]
 		switch {
-		case secret && there || slices.ContainsFunc(p.Capabilities, func(g string) bool { return guest.Capability(g).Grants(guest.Capability(c)) }):
-			continue
-		case c == AnyHTTP && slices.ContainsFunc(p.Capabilities, isHTTPGrant):
+		case secret && there, Covers(p.Capabilities, guest.Capability(c)), c == AnyHTTP && slices.ContainsFunc(p.Capabilities, isHTTPGrant):
 			continue
 		case c == AnyHTTP:
 			suggested := append(grantsFor(p.Config), string(guest.ToHTTP)+"https://HOST")

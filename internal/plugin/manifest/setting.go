@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,9 +36,7 @@ var types = map[string]string{"string": "a string", "integer": "a whole number",
 
 // check rejects an invalid or contradictory setting.
 func (s *Setting) check(key string) error {
-	if s.Type == "" {
-		s.Type = "string"
-	}
+	s.Type = cmp.Or(s.Type, "string")
 	if types[s.Type] == "" {
 		known := slices.Sorted(maps.Keys(types))
 		return fmt.Errorf("type of %s must be one of %s, got %q", key, strings.Join(known, ", "), s.Type)
@@ -132,13 +131,11 @@ func (s *Setting) accepts(text string) error {
 	if err != nil {
 		return err
 	}
-	var wrong *validate.Error
-	switch err := schema.Check(context.Background(), body); {
-	case errors.As(err, &wrong):
+	err = schema.Check(context.Background(), body)
+	if wrong, ok := errors.AsType[*validate.Error](err); ok {
 		return fmt.Errorf("is invalid: %s", wrong.Reason)
-	default:
-		return err
 	}
+	return err
 }
 
 // configure returns the plugin's effective config: the stated values plus defaults. unread are stated keys that the
@@ -147,11 +144,7 @@ func (m *Manifest) configure(stated map[string]string) (all map[string]string, u
 	if m.Config == nil {
 		return stated, nil, "", nil
 	}
-	known := slices.Sorted(maps.Keys(m.Config))
-	all = maps.Clone(stated)
-	if all == nil {
-		all = map[string]string{}
-	}
+	all = maps.Collect(maps.All(stated)) // never nil
 	for _, key := range slices.Sorted(maps.Keys(stated)) {
 		s, ok := m.Config[key]
 		if !ok {
@@ -162,7 +155,7 @@ func (m *Manifest) configure(stated map[string]string) (all map[string]string, u
 			return nil, nil, key, fmt.Errorf("config: %s %w", key, err)
 		}
 	}
-	for _, key := range known {
+	for _, key := range slices.Sorted(maps.Keys(m.Config)) {
 		s := m.Config[key]
 		if _, ok := stated[key]; ok {
 			continue

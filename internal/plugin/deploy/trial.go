@@ -184,7 +184,8 @@ func (t *trial) abort(ctx context.Context, counts *model.Trial) error {
 func (t *trial) report(m *model.MonitorReport) {
 	m.OnTrial = t.next.Digest()
 	if t.canary != nil {
-		m.Canary, m.Current = t.canary.Counts()
+		counts := t.canary.Trial()
+		m.Canary, m.Current = counts.Canary, counts.Current
 		for _, own := range []*model.Tally{&m.Canary, &m.Current} { // this host may have taken back the counts of others
 			own.Units = max(own.Units, 0)
 			own.Failed = min(max(own.Failed, 0), own.Units)

@@ -117,7 +117,7 @@ func (c *Canary) Run(ctx context.Context, inv *host.Invocation) host.Result {
 	if res.Settlement.Verdict != model.VerdictRelease && !inv.Workflow.IsPinned() && mayTry(inv.Queue, inv.Attempt) {
 		c.current.addUnit(inv.Unit, model.TallyOf(inv.Unit, &res.Settlement))
 		if isEarlyRequest(inv.Unit) && !failed(&res.Settlement) {
-			c.currentRequests.addRequest(!hasReply(inv.Unit, res.Settlement.Effects))
+			c.currentRequests.addRequest(!hasEffect(res.Settlement.Effects, model.EffectSend, inv.Unit.Messages[0].Conversation))
 		}
 	}
 	return res
@@ -147,8 +147,8 @@ func (c *Canary) onTrial(res host.Result, u *model.Unit) host.Result {
 		s.Trial = isJob(u) // the engine makes it a failure if the workflow has broken a rule
 		return res
 	}
-	counts := model.TallyOf(u, s)
-	if !failed(s) {
+	switch counts := model.TallyOf(u, s); {
+	case !failed(s):
 		c.noteReply(u, s.Effects)
 		if isEarlyRequest(u) {
 			c.canaryRequests.addRequest(!slices.ContainsFunc(s.Effects, mayLeadToAnswer))
@@ -157,30 +157,24 @@ func (c *Canary) onTrial(res host.Result, u *model.Unit) host.Result {
 		if counts.Failed > 0 { // it ends a dialog with an error, and commits, since that may be the right answer
 			c.judge(u)
 		}
-		s.Trial = true
-		return res
-	}
-	if s.Verdict == model.VerdictPostpone { // the group stays with the canary, or an outage would leave it no traffic to recover with
+	case s.Verdict == model.VerdictPostpone: // the group stays with the canary, or an outage would leave it no traffic to recover with
 		c.canary.addUnit(u, counts)
 		c.judge(u)
-		s.Trial = true
-		return res
-	}
-	if u.IsBatch() && counts.Succeeded() > 0 && !mayRepeatWrites(&res) {
+	case u.IsBatch() && counts.Succeeded() > 0 && !mayRepeatWrites(&res):
 		c.canary.add(counts)
 		c.judge(u)
 		retryFailedMessages(s)
-		s.Trial = true
-		return res
+	default:
+		counts.Discarded = counts.Succeeded()
+		c.canary.addUnit(u, counts)
+		c.fallBack(u)
+		again := model.Settlement{Unit: s.Unit, Verdict: model.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText}
+		if s.Verdict != model.VerdictRollback {
+			again.FailReason, again.FailText = model.ReasonHandlerError, deadLetterText(s)+noDeadLetters
+		}
+		*s = again
 	}
-	counts.Discarded = counts.Succeeded()
-	c.canary.addUnit(u, counts)
-	c.fallBack(u)
-	again := model.Settlement{Unit: s.Unit, Verdict: model.VerdictRollback, FailReason: s.FailReason, FailText: s.FailText, Trial: true}
-	if s.Verdict != model.VerdictRollback {
-		again.FailReason, again.FailText = model.ReasonHandlerError, deadLetterText(s)+noDeadLetters
-	}
-	res.Settlement = again
+	s.Trial = true
 	return res
 }
 
@@ -269,12 +263,6 @@ func (c *Canary) WentBack(n int) []uint16 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.backHere[n:len(c.backHere):len(c.backHere)]
-}
-
-// Counts returns what this host has counted of both versions.
-func (c *Canary) Counts() (canary, current model.Tally) {
-	counts := c.Trial()
-	return counts.Canary, counts.Current
 }
 
 // Alarm returns a channel that is signalled when the canary has failed since the last receive.

@@ -111,3 +111,9 @@ func TestTheHostAsksBothVersions(t *testing.T) {
 		t.Error("a version keeps its idle instances")
 	}
 }
+
+// Counts returns what this host has counted of both versions.
+func (c *Canary) Counts() (canary, current model.Tally) {
+	counts := c.Trial()
+	return counts.Canary, counts.Current
+}

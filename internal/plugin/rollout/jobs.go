@@ -12,7 +12,7 @@ func isJob(u *model.Unit) bool { return u.Messages[0].IsJob() }
 // JobTrial returns the counter of jobs, which the host calls.
 func (c *Canary) JobTrial() *host.JobTrial { return &c.jobs }
 
-// Trial is Counts with the canary's waiting workflows and recent replies, and the requests of both versions.
+// Trial returns what this host has counted of both versions, with their requests, and the canary's waiting workflows and recent replies.
 func (c *Canary) Trial() model.Trial {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -43,10 +43,7 @@ func (r *recentReplies) count(now time.Time) (sum int64) {
 // noteReply is for a commit of the canary. A side that ends its conversation hears no more, so its success is final.
 func (c *Canary) noteReply(u *model.Unit, effects []model.Effect) {
 	m := &u.Messages[len(u.Messages)-1]
-	has := func(kind model.EffectKind) bool {
-		return slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Kind == kind && e.Conversation == m.Conversation })
-	}
-	if m.Conversation != "" && has(model.EffectSend) && !has(model.EffectEnd) {
+	if m.Conversation != "" && hasEffect(effects, model.EffectSend, m.Conversation) && !hasEffect(effects, model.EffectEnd, m.Conversation) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.replies.add(time.Now())
@@ -62,13 +59,11 @@ func isEarlyRequest(u *model.Unit) bool {
 	return m.Conversation != "" && m.Kind == broker.KindApp && m.MessageSeq < earlyRequests
 }
 
-func hasReply(u *model.Unit, effects []model.Effect) bool {
-	return slices.ContainsFunc(effects, func(e model.Effect) bool {
-		return e.Kind == model.EffectSend && e.Conversation == u.Messages[0].Conversation
-	})
+func hasEffect(effects []model.Effect, kind model.EffectKind, conversation string) bool {
+	return slices.ContainsFunc(effects, func(e model.Effect) bool { return e.Kind == kind && e.Conversation == conversation })
 }
 
-// mayLeadToAnswer asks less of the canary than hasReply does of the stable version, because a new version may answer later.
+// mayLeadToAnswer asks less of the canary than of the stable version, which must reply, because a new version may answer later.
 func mayLeadToAnswer(e model.Effect) bool {
 	return e.Kind == model.EffectSend || e.Kind == model.EffectEnd || e.Kind == model.EffectTimer || e.Kind == model.EffectDefer
 }

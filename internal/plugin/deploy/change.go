@@ -66,10 +66,8 @@ func (c *Change) Discard() {
 // Commit removes the plugins of some queues, and activates the prepared ones and others, each with its entry of databases. It calls freed when the
 // attempts of the removed plugins have ended. After an error nothing has changed.
 func (c *Change) Commit(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) (err error) {
-	if ended := c.mgr.inFollow(ctx, func() { err = c.swap(ctx, removeQueues, others, databases, freed) }); ended != nil {
-		return ended
-	}
-	return err
+	ended := c.mgr.inFollow(ctx, func() { err = c.swap(ctx, removeQueues, others, databases, freed) })
+	return cmp.Or(ended, err)
 }
 
 func (c *Change) swap(ctx context.Context, removeQueues []string, others []host.PluginConfig, databases map[string]host.Database, freed func()) error {

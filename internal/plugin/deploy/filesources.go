@@ -175,7 +175,7 @@ func (mgr *Manager) deploymentOf(ctx context.Context, plugin string) (model.Depl
 }
 
 // WithoutReplacedSources returns a copy of f without the sources that a starting host would not run. A source stays if that cannot be told.
-func WithoutReplacedSources(ctx context.Context, store model.Deployments, registries registry.Client, f *config.File) *config.File {
+func WithoutReplacedSources(ctx context.Context, store SourceStore, registries registry.Client, f *config.File) *config.File {
 	rest := *f
 	rest.Plugins = slices.Clone(f.Plugins)
 	for i := range rest.Plugins {

@@ -20,13 +20,10 @@ import (
 // Grant returns plugin i of f as a module with manifest m would run. It warns about settings that the plugin does not read.
 func Grant(f *config.File, i int, m *manifest.Manifest, warn func(string, ...any)) (config.Plugin, error) {
 	p, spare, err := m.Grant(f, i)
-	if err != nil {
-		return p, err
-	}
 	for _, text := range spare {
 		warn(text)
 	}
-	return p, nil
+	return p, err
 }
 
 // CheckGrants rejects a plugin of f that asks for more than f grants. It builds nothing and skips sources that are not on this machine.

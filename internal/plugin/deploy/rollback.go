@@ -47,9 +47,16 @@ func restoreSource(d model.Deployment, source model.DeployedVersion) model.Deplo
 	return d
 }
 
+// SourceStore is the part of model.Deployments that RestoreSources and WithoutReplacedSources need.
+type SourceStore interface {
+	Deployment(ctx context.Context, plugin string) (model.Deployment, error)
+	StoreModule(ctx context.Context, code []byte) (string, error)
+	ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error)
+}
+
 // RestoreSources deploys each source of f that is an earlier version of its plugin, which a starting host would not do. New sources are
 // left to the hosts, which validate them. After an error it can be repeated.
-func RestoreSources(ctx context.Context, store model.Deployments, registries registry.Client, f *config.File, dryRun bool) ([]model.Change, error) {
+func RestoreSources(ctx context.Context, store SourceStore, registries registry.Client, f *config.File, dryRun bool) ([]model.Change, error) {
 	var changes []model.Change
 	for i := range f.Plugins {
 		p := &f.Plugins[i]
@@ -79,7 +86,7 @@ func RestoreSources(ctx context.Context, store model.Deployments, registries reg
 	return changes, nil
 }
 
-func storeRestored(ctx context.Context, store model.Deployments, plugin string, source model.DeployedVersion, code []byte) error {
+func storeRestored(ctx context.Context, store SourceStore, plugin string, source model.DeployedVersion, code []byte) error {
 	if _, err := store.StoreModule(ctx, code); err != nil {
 		return err
 	}
@@ -90,7 +97,7 @@ func storeRestored(ctx context.Context, store model.Deployments, plugin string, 
 }
 
 // update reads a deployment, and stores the result of change if that reports one. It starts again if another change was quicker.
-func update(ctx context.Context, store model.Deployments, plugin string, change func(model.Deployment) (model.Deployment, bool, error)) (model.Deployment, error) {
+func update(ctx context.Context, store SourceStore, plugin string, change func(model.Deployment) (model.Deployment, bool, error)) (model.Deployment, error) {
 	for {
 		was, err := store.Deployment(ctx, plugin)
 		if err != nil {

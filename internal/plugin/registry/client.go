@@ -36,8 +36,7 @@ const answer = 30 * time.Second
 // again is the library's retry policy, except that a call that timed out is not retried.
 var again = &retry.GenericPolicy{
 	Retryable: func(resp *http.Response, err error) (bool, error) {
-		var late net.Error
-		if errors.As(err, &late) && late.Timeout() {
+		if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() {
 			return false, err
 		}
 		return retry.DefaultPredicate(resp, err)
@@ -146,8 +145,6 @@ func Refused(err error) bool { return errors.As(err, &clientError{}) }
 func (r *repository) describe(err error, what string) error {
 	said := query.ReplaceAllString(err.Error(), "$1?…")
 	var answer *errcode.ErrorResponse
-	var call *url.Error
-	var line *net.OpError
 	switch {
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
@@ -161,9 +158,9 @@ func (r *repository) describe(err error, what string) error {
 		return fmt.Errorf("%s: the registry uses HTTP without TLS: pass --plain-http to allow that", r.ref)
 	case errors.Is(err, auth.ErrBasicCredentialNotFound):
 		return fmt.Errorf("%s: the registry asks for credentials: %s", r.ref, r.login.remedy(r.ref.Host))
-	case errors.As(err, &answer), errors.As(err, &call):
+	case errors.As(err, &answer), errors.As(err, new(*url.Error)):
 		return fmt.Errorf("%s: %s: %s", r.ref, what, said)
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &line): // not the artifact's fault, so a host may use its last pull
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, new(*net.OpError)): // not the artifact's fault, so a host may use its last pull
 		return fmt.Errorf("%s: the registry sent less than %s: %s", r.ref, what, said)
 	}
 	return badResponse("%s: the registry sent something else than %s: %s", r.ref, what, said)
@@ -180,6 +177,5 @@ func badResponse(format string, args ...any) error {
 
 // Unavailable reports whether an error of a Client says nothing about the artifact, so that a later call may succeed.
 func Unavailable(err error) bool {
-	var known *broker.Error
-	return err != nil && (errors.As(err, &responseError{}) || !errors.As(err, &known))
+	return err != nil && (errors.As(err, &responseError{}) || !errors.As(err, new(*broker.Error)))
 }

@@ -1,7 +1,9 @@
 package registry
 
 import (
+	"cmp"
 	"net"
+	"net/url"
 	"strings"
 
 	"oras.land/oras-go/v2/registry"
@@ -56,22 +58,13 @@ func (r Reference) String() string {
 func (r Reference) name() string { return r.Host + "/" + r.Repository }
 
 // version is what to ask the registry for: the digest wins.
-func (r Reference) version() string {
-	if r.Digest != "" {
-		return r.Digest
-	}
-	return r.Tag
-}
+func (r Reference) version() string { return cmp.Or(r.Digest, r.Tag) }
 
 // signatures returns the tag under which cosign keeps the artifact's signatures.
 func (r Reference) signatures() string { return strings.Replace(r.Digest, ":", "-", 1) + ".sig" }
 
 // local reports whether the registry is on this machine.
 func (r Reference) local() bool {
-	host := r.Host
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	ip := net.ParseIP(strings.Trim(host, "[]"))
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	host := (&url.URL{Host: r.Host}).Hostname()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

@@ -43,15 +43,12 @@ type bundle struct {
 	} `json:"dsseEnvelope"`
 }
 
-// errNoBundle is returned for text that is not a Sigstore bundle.
-var errNoBundle = errors.New("it is not a Sigstore bundle")
-
 // ParseBundle returns the signatures in a Sigstore bundle: that of a module file from cosign sign-blob, or those of manifest from cosign sign.
 // A bundle with an attestation has none.
 func ParseBundle(text, manifest []byte) ([]broker.ModuleSignature, error) {
 	var b bundle
 	if json.Unmarshal(text, &b) != nil || !strings.HasPrefix(b.MediaType, BundleType) {
-		return nil, errNoBundle
+		return nil, errors.New("it is not a Sigstore bundle")
 	}
 	if made := b.MessageSignature.Signature; len(made) > 0 {
 		return []broker.ModuleSignature{{Signature: made}}, nil

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/compiled"
 )
 
@@ -34,9 +33,7 @@ func benchmarkHungry(b *testing.B, language, work string) {
 	server := httptest.NewServer(api)
 	b.Cleanup(server.Close)
 	for name, folder := range map[string]string{"hungry": "hungry-" + language, "small": "hungry-go"} {
-		if err := pluginbuild.Build(b.Context(), filepath.Join("testdata", folder), filepath.Join(r.dir, name+".wasm")); err != nil {
-			b.Fatal(err)
-		}
+		buildModule(b, filepath.Join("testdata", folder), filepath.Join(r.dir, name+".wasm"))
 	}
 	host := r.serveFile(r.write("host.yaml", fmt.Sprintf(`host: {memory_budget: %dMiB, cache: %q}
 queues: [{name: q}, {name: small}]

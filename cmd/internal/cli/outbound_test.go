@@ -179,9 +179,7 @@ plugins:
 // chargeFile returns a config file in which the plugin testdata/charge calls api.
 func chargeFile(t *testing.T, api *mockAPI) string {
 	module := filepath.Join(t.TempDir(), "charge.wasm")
-	if err := pluginbuild.Build(t.Context(), filepath.Join("testdata", "charge"), module); err != nil {
-		t.Fatal(err)
-	}
+	buildModule(t, filepath.Join("testdata", "charge"), module)
 	return writeFile(t, "f.yaml", fmt.Sprintf(`
 host: {lease: 1s, outbound: {ca: %s}}
 queues: [{name: in, retry: {initial: 0s}}, {name: out}]
@@ -267,9 +265,7 @@ func TestPluginTestFailsOnCallsThatDiffer(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	module := filepath.Join(dir, "charge.wasm")
-	if err := pluginbuild.Build(t.Context(), filepath.Join("testdata", "charge"), module); err != nil {
-		t.Fatal(err)
-	}
+	buildModule(t, filepath.Join("testdata", "charge"), module)
 	cases := writeFile(t, "cases.yaml", `
 config: {api: "https://pay.test"}
 cases:
@@ -324,5 +320,17 @@ func TestBadOutboundSettingsNameTheRemedy(t *testing.T) {
 		if got := s.refused(2, []string{"apply", "-f", writeFile(t, "f.yaml", yaml)}, want); strings.Contains(got.err, "private") {
 			t.Errorf("the error repeats a secret: %s", got.err)
 		}
+	}
+}
+
+// buildModule compiles the plugin in dir to the file out.
+func buildModule(t testing.TB, dir, out string) {
+	t.Helper()
+	code, err := pluginbuild.Compile(t.Context(), dir)
+	if err == nil {
+		err = os.WriteFile(out, code, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"parley/internal/plugin/pluginbuild"
 	"parley/internal/testkit/redistest"
 )
 
@@ -79,9 +78,7 @@ func (r *waitingRig) serve(host int, plugin, hostKeys string, workers int) *exec
 	url := fmt.Sprintf("%s/%d", r.url, host)
 	keys := fmt.Sprintf("push: {url: %q}", url)
 	if plugin != "push" {
-		if err := pluginbuild.Build(r.b.Context(), filepath.Join("..", "..", "..", "bench", "guests", plugin), filepath.Join(r.dir, "p.wasm")); err != nil {
-			r.b.Fatal(err)
-		}
+		buildModule(r.b, filepath.Join("..", "..", "..", "bench", "guests", plugin), filepath.Join(r.dir, "p.wasm"))
 		keys = fmt.Sprintf(`source: p.wasm, config: {url: %q}, capabilities: ["http:%s"]`, url, r.url)
 	}
 	file := r.write(fmt.Sprint(host, ".yaml"), fmt.Sprintf("host: {%s}\nplugins: [{name: p, queue: q, max_queue_readers: %d, %s}]\n", hostKeys, workers, keys))

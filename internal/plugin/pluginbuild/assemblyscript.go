@@ -23,14 +23,11 @@ func compileAssemblyScript(ctx context.Context, dir, temp string) ([]byte, error
 	}
 	out := filepath.Join(temp, "plugin.wasm")
 	args := []string{"--outFile", out}
-	if _, err := os.Stat(filepath.Join(dir, "asconfig.json")); err != nil {
-		entry := filepath.Join("assembly", "index.ts")
-		if _, err := os.Stat(filepath.Join(dir, entry)); err != nil {
-			entry = "index.ts"
-		}
-		if _, err := os.Stat(filepath.Join(dir, entry)); err != nil {
-			return nil, errors.New("found no asconfig.json, assembly/index.ts or index.ts: add one of them for AssemblyScript, or handler.ts for TypeScript")
-		}
+	entry := firstFile(dir, "asconfig.json", filepath.Join("assembly", "index.ts"), "index.ts")
+	if entry == "" {
+		return nil, errors.New("found no asconfig.json, assembly/index.ts or index.ts: add one of them for AssemblyScript, or handler.ts for TypeScript")
+	}
+	if entry != "asconfig.json" {
 		args = append(args, entry, "--optimize")
 	}
 	if err := (tool{program: asc, dir: dir, errors: complaintsAS}).run(ctx, args...); err != nil {

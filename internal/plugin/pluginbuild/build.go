@@ -16,23 +16,9 @@ import (
 	"parley/broker"
 	"parley/internal/config"
 	"parley/internal/plugin/manifest"
-	"parley/sdk/build"
 )
 
-// Build compiles the plugin in dir and atomically writes the module to out. Errors are one-line ErrInvalid errors, or
-// those of ctx.
-func Build(ctx context.Context, dir, out string) error {
-	code, err := Compile(ctx, dir)
-	if err != nil {
-		return err
-	}
-	if err := build.Replace(out, code); err != nil {
-		return broker.ErrInvalid.With("%s cannot be written: %v", out, err)
-	}
-	return nil
-}
-
-// Compile is like Build, but returns the module instead of writing it.
+// Compile returns the module of the plugin in dir. Errors are one-line ErrInvalid errors, or those of ctx.
 func Compile(ctx context.Context, dir string) ([]byte, error) {
 	return compileWithManifest(ctx, dir, nil, compile)
 }

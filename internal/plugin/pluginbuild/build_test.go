@@ -32,24 +32,14 @@ func TestRefusals(t *testing.T) {
 		"a program that does not build": {broken, "does not compile: ./main.go:3:22: too many return values"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			out := filepath.Join(t.TempDir(), "p.wasm")
-			err := Build(t.Context(), tc.dir, out)
+			code, err := Compile(t.Context(), tc.dir)
 			if !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("got %v, want ErrInvalid with %q on one line", err, tc.want)
 			}
-			if _, err := os.Stat(out); err == nil {
-				t.Error("a refused build left a file")
+			if code != nil {
+				t.Error("a refused build returned a module")
 			}
 		})
-	}
-}
-
-func TestModuleThatCannotBeWritten(t *testing.T) {
-	dir := t.TempDir()
-	write(t, filepath.Join(dir, "main.go"), "package main\n\nfunc main() {}\n")
-	err := Build(t.Context(), dir, filepath.Join(dir, "none", "p.wasm"))
-	if !errors.Is(err, broker.ErrInvalid) || !strings.Contains(err.Error(), "cannot be written") {
-		t.Errorf("got %v, want ErrInvalid that says so", err)
 	}
 }
 

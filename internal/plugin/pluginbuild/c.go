@@ -27,10 +27,6 @@ func compileC(ctx context.Context, dir, temp string) ([]byte, error) {
 			return nil, &missingError{"a plugin in C needs clang and lld, and there is no " + program + " on PATH", "apt-get install clang lld"}
 		}
 	}
-	sources, err := filepath.Glob(filepath.Join(escape(dir), "*.c"))
-	if err != nil {
-		return nil, err
-	}
 	library, err := wantsLibrary(dir)
 	if err != nil {
 		return nil, err
@@ -45,7 +41,7 @@ func compileC(ctx context.Context, dir, temp string) ([]byte, error) {
 	}
 	clang := tool{program: "clang", dir: dir, errors: complaintsC}
 	compile = append(compile, "-O2", "-mbulk-memory", "-fno-caret-diagnostics", "-Werror=unused-result", "-Werror=implicit-function-declaration", "-Werror=return-type", "-c")
-	for _, source := range sources {
+	for _, source := range glob(dir, "*.c") {
 		object := filepath.Join(temp, strings.TrimSuffix(filepath.Base(source), ".c")+".o")
 		if err := clang.run(ctx, append(compile, "-o", object, filepath.Base(source))...); err != nil {
 			return nil, err
@@ -65,11 +61,7 @@ const wasiHeaders = "/usr/include/wasm32-wasi/stdio.h"
 
 // wantsLibrary reports whether a source or header of dir includes a header of the C library.
 func wantsLibrary(dir string) (bool, error) {
-	files, err := filepath.Glob(filepath.Join(escape(dir), "*.[ch]"))
-	if err != nil {
-		return false, err
-	}
-	for _, file := range files {
+	for _, file := range glob(dir, "*.[ch]") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return false, err

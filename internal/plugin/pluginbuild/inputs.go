@@ -69,8 +69,7 @@ func importedBy(importPattern string, entries []string, suffixes ...string) inpu
 	return func(_ context.Context, dir, _ string) (inputs []string) {
 		imports := regexp.MustCompile(importPattern)
 		for _, entry := range entries {
-			files, _ := filepath.Glob(filepath.Join(escape(dir), entry)) // the pattern is valid
-			inputs = append(inputs, files...)
+			inputs = append(inputs, glob(dir, entry)...)
 		}
 		for i := 0; i < len(inputs); i++ {
 			text, _ := config.ReadFile(inputs[i], config.MaxModuleBytes) // a missing file is watched until it appears

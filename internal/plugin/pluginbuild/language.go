@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -41,10 +42,8 @@ func languageOf(dir string) (language, bool) {
 		if (l.name == "TypeScript" || l.name == "JavaScript") && isAssemblyScript(dir) {
 			continue
 		}
-		for _, pattern := range l.files {
-			if found, err := filepath.Glob(filepath.Join(escape(dir), pattern)); err == nil && len(found) > 0 {
-				return l, true
-			}
+		if slices.ContainsFunc(l.files, func(pattern string) bool { return len(glob(dir, pattern)) > 0 }) {
+			return l, true
 		}
 	}
 	return language{}, false
@@ -56,9 +55,11 @@ func Language(dir string) string {
 	return strings.ToLower(l.name)
 }
 
-// escape escapes glob metacharacters in dir.
-func escape(dir string) string {
-	return regexp.MustCompile(`[*?\[\\]`).ReplaceAllString(dir, `\$0`)
+// glob returns the paths in dir that match pattern. Metacharacters in dir stand for themselves.
+func glob(dir, pattern string) []string {
+	escaped := regexp.MustCompile(`[*?\[\\]`).ReplaceAllString(dir, `\$0`)
+	found, _ := filepath.Glob(filepath.Join(escaped, pattern)) // the pattern is valid
+	return found
 }
 
 // compile finds out the language of dir and compiles it. It sets report, unless that is nil.
@@ -92,8 +93,7 @@ func compile(ctx context.Context, dir string, report *Report) ([]byte, error) {
 		return l.compile(ctx, shown, temp)
 	}
 	code, err := l.compile(ctx, dir, temp)
-	var missing *missingError
-	if err == nil || errors.As(err, &missing) {
+	if err == nil || errors.As(err, new(*missingError)) {
 		return code, err
 	}
 	return nil, fmt.Errorf("plugin folder %s does not compile: %w", shown, err)

@@ -68,8 +68,7 @@ func (b rustBuild) build(ctx context.Context, targetDir, temp string) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	found, _ := filepath.Glob(filepath.Join(escape(targetDir), b.target, "release", "*.wasm")) // the pattern is valid
-	if len(found) == 1 {
+	if found := glob(filepath.Join(targetDir, b.target, "release"), "*.wasm"); len(found) == 1 {
 		return os.ReadFile(found[0])
 	}
 	return nil, errors.New(`it made no module: Cargo.toml needs crate-type = ["cdylib"] under [lib]`)

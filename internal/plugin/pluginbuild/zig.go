@@ -16,11 +16,8 @@ func compileZig(ctx context.Context, dir, temp string) ([]byte, error) {
 	if _, err := exec.LookPath("zig"); err != nil {
 		return nil, &missingError{"a plugin in Zig needs zig 0.15, and there is none on PATH", "micromamba install -c conda-forge zig=0.15"}
 	}
-	main := "main.zig"
-	if _, err := os.Stat(filepath.Join(dir, main)); err != nil {
-		main = filepath.Join("src", main)
-	}
-	if _, err := os.Stat(filepath.Join(dir, main)); err != nil {
+	main := firstFile(dir, "main.zig", filepath.Join("src", "main.zig"))
+	if main == "" {
 		return nil, errors.New("there is neither main.zig nor src/main.zig: one of them has to export parley_handle")
 	}
 	out := filepath.Join(temp, "plugin.wasm")

@@ -78,78 +78,64 @@ func (c *Call) usable() error {
 	return nil
 }
 
-// Home returns the functions among which the job's was suspended last, or nil.
-func (c *Call) Home() *Functions {
+// ask calls question with c locked. For a nil Call, the answer is the zero value.
+func ask[T any](c *Call, question func() T) (answer T) {
 	if c == nil {
-		return nil
+		return answer
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.journal == nil {
-		return nil
-	}
-	return c.journal.home
+	return question()
+}
+
+// Home returns the functions among which the job's was suspended last, or nil.
+func (c *Call) Home() *Functions {
+	return ask(c, func() *Functions {
+		if c.journal == nil {
+			return nil
+		}
+		return c.journal.home
+	})
 }
 
 // IsWorkflow reports whether the job has turned out to be one.
-func (c *Call) IsWorkflow() bool {
-	if c == nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.journal != nil
-}
+func (c *Call) IsWorkflow() bool { return ask(c, func() bool { return c.journal != nil }) }
 
 // IsPinned reports whether the job must run the version that it is given, so that no other can take over.
 func (c *Call) IsPinned() bool { return c.IsWorkflow() || c != nil && c.inheritsVersion }
 
 // Replaying reports whether the function repeats what it did in an earlier delivery, so that its output is old.
 func (c *Call) Replaying() bool {
-	if c == nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.over || c.function == nil || c.inStep {
-		return false
-	}
-	return c.function.issued < c.journal.StoredCommands || c.function.fed < c.journal.Stored && c.journal.Entries[c.function.fed].Kind.IsOutcome()
+	return ask(c, func() bool {
+		if c.over || c.function == nil || c.inStep {
+			return false
+		}
+		return c.function.issued < c.journal.StoredCommands || c.function.fed < c.journal.Stored && c.journal.Entries[c.function.fed].Kind.IsOutcome()
+	})
 }
 
 // StepName returns the name of the step that the call runs, or "".
 func (c *Call) StepName() string {
-	if c == nil {
-		return ""
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.over || c.step == 0 {
-		return ""
-	}
-	return c.journal.Command(c.step).Label()
+	return ask(c, func() string {
+		if c.over || c.step == 0 {
+			return ""
+		}
+		return c.journal.Command(c.step).Label()
+	})
 }
 
 // IsLastAttempt reports whether a failure could use up the step's own attempts. One without a limit gets the default if it has lost a race.
 // A replay that checks a version is not retried either.
 func (c *Call) IsLastAttempt() bool {
-	if c == nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	runsStep := c.step != 0 && c.given == nil
-	return c.verify || runsStep && c.attempt >= cmp.Or(c.journal.Command(c.step).AttemptLimit(), broker.DefaultMaxDelivery)
+	return ask(c, func() bool {
+		runsStep := c.step != 0 && c.given == nil
+		return c.verify || runsStep && c.attempt >= cmp.Or(c.journal.Command(c.step).AttemptLimit(), broker.DefaultMaxDelivery)
+	})
 }
 
 // HasFailedFatally reports whether the step has asked for no retry.
 func (c *Call) HasFailedFatally() bool {
-	if c == nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.inStep && c.failure == fatalError
+	return ask(c, func() bool { return c.inStep && c.failure == fatalError })
 }
 
 // Names for CheckEffect of some effects.

@@ -156,7 +156,7 @@ func (o *childOptions) applyTo(m *broker.Outgoing) {
 		delete(m.PropertyTypes, name)
 		if typed := o.PropertyTypes[name]; typed != broker.PropertyText {
 			if parsed, err := typed.Value(value); err != nil || m.SetProperty(name, parsed) != nil {
-				putLazily(&m.PropertyTypes, name, typed) // for the broker's check to reject
+				journal.PutLazily(&m.PropertyTypes, name, typed) // for the broker's check to reject
 			}
 		}
 	}

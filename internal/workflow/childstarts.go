@@ -60,21 +60,17 @@ type Target struct {
 
 // Replay checks that a workflow replays on the version, and starts its open children in the same way there.
 func (t *Target) Replay(ctx context.Context, job *broker.Job, history *journal.Journal) error {
-	changed, err := t.replay(ctx, job, history)
-	if err != nil || len(changed) == 0 {
-		return err
-	}
-	return fmt.Errorf("this version would start %s with another type or input, beginning with %q",
-		english.Plural(len(changed), "unfinished child job"), history.Command(changed[0]).Name)
-}
-
-func (t *Target) replay(ctx context.Context, job *broker.Job, history *journal.Journal) (changed []int, err error) {
 	m := broker.Message{MessageID: job.ID, JobUID: job.UID, SessionID: job.ID, Kind: broker.KindApp, Type: history.MessageType(), Priority: job.Priority}
 	if job.Input != nil {
 		m.Properties, m.PropertyTypes = job.Input.Properties, job.Input.PropertyTypes
 	}
 	unit := &model.Unit{Messages: []broker.Message{m}}
-	return replayStarts(history, t.Queue, func(call *Call) model.Settlement { return t.Run(ctx, unit, call) })
+	changed, err := replayStarts(history, t.Queue, func(call *Call) model.Settlement { return t.Run(ctx, unit, call) })
+	if err != nil || len(changed) == 0 {
+		return err
+	}
+	return fmt.Errorf("this version would start %s with another type or input, beginning with %q",
+		english.Plural(len(changed), "unfinished child job"), history.Command(changed[0]).Name)
 }
 
 // WouldStart reports whether the version would have started job as its parent did. It is true of a job that shares no parent's version.
@@ -97,13 +93,12 @@ func (t *Target) WouldStart(ctx context.Context, job *broker.Job) (bool, error) 
 // CountChildren returns the number of a workflow's TiedChildren, and of those for which WouldStart is false.
 func (t *Target) CountChildren(ctx context.Context, parent *broker.Job, history *journal.Journal) (started, staying int, err error) {
 	started = len(TiedChildren(history, t.Queue))
-	switch startsParent, err := t.WouldStart(ctx, parent); {
-	case err != nil:
-		return 0, 0, err
-	case !startsParent:
-		return started, started, nil
+	startsParent, err := t.WouldStart(ctx, parent)
+	stays := !startsParent
+	if startsParent && err == nil {
+		stays, err = t.keepsChildren(ctx, parent, history)
 	}
-	switch stays, err := t.keepsChildren(ctx, parent, history); {
+	switch {
 	case err != nil:
 		return 0, 0, err
 	case stays:

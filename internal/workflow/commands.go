@@ -20,11 +20,16 @@ func (c *Call) Do(command abi.Command, staged []model.Effect) (uint32, error) {
 	}
 	switch k := command.Kind; {
 	case c.function == nil:
-	case c.describesValue(command):
-		if k == abi.DoInvalidValue && c.inStep {
-			c.effects = slices.Clone(staged) // only for its error, since the step has not ended
+	case k == abi.DoTypedOutcomes:
+		c.function.typed = true
+		return 0, nil
+	case k == abi.DoCause:
+		if c.journal.End == 0 && !c.verify {
+			c.journal.thrown = model.BoundCause(string(command.Data))
 		}
-		return 0, c.usable()
+		return 0, nil
+	case k == abi.DoInvalidValue:
+		return 0, c.rejectValue(command.Data, staged)
 	case k >= abi.DoStep && k <= abi.DoRestart:
 		return c.issue(journal.Entry{Kind: journal.Kind(k), Name: command.Name, Text: command.Queue, Number: command.Number, Data: command.Data})
 	case k == abi.DoStepResult && c.inStep:
@@ -44,7 +49,7 @@ func (c *Call) Do(command abi.Command, staged []model.Effect) (uint32, error) {
 		return 0, nil
 	case k == abi.DoLose && command.Name == "idle":
 		if sleep := max(command.Number, -command.Number); sleep > 0 && sleep <= model.MaxJournalEntries {
-			putLazily(&c.function.idle, int(sleep), command.Number > 0)
+			journal.PutLazily(&c.function.idle, int(sleep), command.Number > 0)
 		}
 		return 0, nil
 	case k == abi.DoLose:
@@ -63,7 +68,7 @@ func (c *Call) Do(command abi.Command, staged []model.Effect) (uint32, error) {
 func (c *Call) markLost(wait int, lost bool) {
 	f := c.function
 	if _, isStep := slices.BinarySearch(c.journal.Steps, wait); isStep {
-		putLazily(&f.lostSteps, wait, lost)
+		journal.PutLazily(&f.lostSteps, wait, lost)
 	}
 	f.lost = slices.DeleteFunc(f.lost, func(n int) bool { return n == wait })
 	if _, isOpen := slices.BinarySearch(c.journal.Waits, wait); isOpen && lost && !c.journal.Command(wait).IsFlush() {
@@ -82,7 +87,7 @@ func (c *Call) issue(e journal.Entry) (uint32, error) {
 		return 0, c.breakRule(model.ReasonInvalidWorkflow, "%s: %v", &e, err)
 	}
 	if o.stepOptions != (stepOptions{}) && f.issued < model.MaxJournalEntries {
-		putLazily(&f.stepOptions, f.issued+1, o.stepOptions)
+		journal.PutLazily(&f.stepOptions, f.issued+1, o.stepOptions)
 	}
 	if f.issued < len(c.journal.Commands) {
 		return c.match(&e, &o)

@@ -20,11 +20,3 @@ type liveJournal struct {
 func newLiveJournal(j *journal.Journal) *liveJournal {
 	return &liveJournal{Journal: j, identity: rand.Uint64()}
 }
-
-// putLazily makes the map on first use, since most workflows need few of theirs.
-func putLazily[K comparable, V any](m *map[K]V, key K, value V) {
-	if *m == nil {
-		*m = map[K]V{}
-	}
-	(*m)[key] = value
-}

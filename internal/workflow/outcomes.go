@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"parley/internal/model"
@@ -22,36 +23,17 @@ func (f *function) addType(next *abi.Instruction, e *journal.Entry) {
 	}
 }
 
-// describesValue takes the commands that describe a value or an error and make no entry. It reports false for any other.
-func (c *Call) describesValue(command abi.Command) bool {
-	switch {
-	case c.function == nil:
-		return false
-	case command.Kind == abi.DoTypedOutcomes:
-		c.function.typed = true
-	case command.Kind == abi.DoCause:
-		if c.journal.End == 0 && !c.verify {
-			c.journal.thrown = model.BoundCause(string(command.Data))
-		}
-	case command.Kind == abi.DoInvalidValue:
-		c.rejectValue(command.Data)
-	default:
-		return false
-	}
-	return true
-}
-
 // rejectValue fails the step or the function whose value the SDK cannot encode.
-func (c *Call) rejectValue(why []byte) {
-	switch {
-	case !c.inStep:
-		_ = c.breakRule(model.ReasonInvalidResult, "%s: %s", c.place(), why)
-	case c.failedAttempt(invalidResult).consequence().throws:
-		c.failure = invalidResult
-	default:
-		c.failure = invalidResult
-		_ = c.breakRule(model.ReasonInvalidResult, "%s: %s", c.journal.Command(c.step), why)
+func (c *Call) rejectValue(why []byte, staged []model.Effect) error {
+	if !c.inStep {
+		return c.breakRule(model.ReasonInvalidResult, "%s: %s", c.place(), why)
 	}
+	c.failure = invalidResult
+	c.effects = slices.Clone(staged) // only for its error, since the step has not ended
+	if c.failedAttempt().consequence().throws {
+		return nil
+	}
+	return c.breakRule(model.ReasonInvalidResult, "%s: %s", c.journal.Command(c.step), why)
 }
 
 // LacksGrant notes that the step has failed because the plugin lacks a capability. It accepts a nil Call.
@@ -67,8 +49,8 @@ func (c *Call) LacksGrant() {
 }
 
 // failedAttempt describes the call's attempt at its step.
-func (c *Call) failedAttempt(class failureClass) failedAttempt {
-	return failedAttempt{step: c.journal.Command(c.step), class: class, count: c.attempt, isLost: c.function.lostSteps[c.step]}
+func (c *Call) failedAttempt() failedAttempt {
+	return failedAttempt{step: c.journal.Command(c.step), class: c.failure, count: c.attempt, isLost: c.function.lostSteps[c.step]}
 }
 
 // lastFailure returns the error of the message's last attempt as the outcome of its step.

@@ -66,7 +66,7 @@ func (e *Engine) newRound(l *Lease, reply *TaskReply) *taskRound {
 	}
 	t.began = t.head.Now
 	for _, sleep := range reply.Idle {
-		putLazily(&t.idle, sleep, true)
+		journal.PutLazily(&t.idle, sleep, true)
 	}
 	t.Delivery = Delivery{Namespace: l.Namespace, Queue: l.Queue, Unit: l.Unit, Check: l.Check, Now: func() time.Time { return t.began }}
 	return t

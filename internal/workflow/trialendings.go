@@ -22,12 +22,7 @@ const (
 
 // HasOnlyErrors reports whether all messages of u are Errors. To handle those is no success in a trial.
 func HasOnlyErrors(u *model.Unit) bool {
-	for i := range u.Messages {
-		if u.Messages[i].Kind != broker.KindError {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(u.Messages, func(m broker.Message) bool { return m.Kind != broker.KindError })
 }
 
 // FarFailure finds the first Error of u that says that the far side has failed. handle is "" without one.

@@ -127,7 +127,7 @@ func (j *Journal) addDialogStep(n int) {
 	if j.dialogs[e.Name] == nil {
 		call, _ := e.DialogCall() // a malformed one fails its step
 		dialog := &Dialog{Name: e.Name, Service: call.Service, Contract: call.contract(), First: n}
-		put(&j.dialogs, e.Name, dialog)
+		PutLazily(&j.dialogs, e.Name, dialog)
 		j.OpenDialogs = append(j.OpenDialogs, dialog)
 	}
 	dialog := j.dialogs[e.Name]

@@ -21,7 +21,7 @@ func (j *Journal) countFailure(index int) {
 	if e.Kind == KindFailed {
 		failures.Counted++
 	}
-	put(&j.Failures, e.Command, failures)
+	PutLazily(&j.Failures, e.Command, failures)
 }
 
 // stepsCountAlone reports whether a worker runs only steps for which the queue's limits on their message would be wrong: each has a limit of

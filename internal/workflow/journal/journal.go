@@ -120,7 +120,7 @@ func (j *Journal) Add(e Entry) {
 		}
 		j.Failures = nil
 	case KindCancelChild:
-		put(&j.Cancelled, e.Command, true)
+		PutLazily(&j.Cancelled, e.Command, true)
 	case KindRetried:
 		j.Failures = nil
 	case KindFailed, KindPostponed:
@@ -135,7 +135,7 @@ func (j *Journal) Add(e Entry) {
 		j.Waits = append(j.Waits, n)
 		j.addDialogWait(&e)
 	case KindChild:
-		put(&j.Children, j.ChildID(n), n)
+		PutLazily(&j.Children, j.ChildID(n), n)
 		j.LastChildAt = e.At
 	case KindSignal:
 		if e.IsDialog() {
@@ -144,7 +144,7 @@ func (j *Journal) Add(e Entry) {
 			j.Unread = append(j.Unread, index)
 			j.noteSignal(e.SignalKey())
 		} else if j.Entries[index-1].Kind == KindChild {
-			put(&j.ChildOptions, n, e.Data)
+			PutLazily(&j.ChildOptions, n, e.Data)
 		}
 	case KindResolved, KindRejected:
 		j.close(index)
@@ -152,10 +152,10 @@ func (j *Journal) Add(e Entry) {
 	}
 }
 
-func (j *Journal) noteSignal(key string) { put(&j.signalKeys, key, true) }
+func (j *Journal) noteSignal(key string) { PutLazily(&j.signalKeys, key, true) }
 
-// put makes the map on first use, since most workflows need few of theirs.
-func put[K comparable, V any](m *map[K]V, key K, value V) {
+// PutLazily makes the map on first use, since most workflows need few of theirs.
+func PutLazily[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}
 	}

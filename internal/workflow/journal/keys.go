@@ -74,7 +74,7 @@ func (j *Journal) identify(n int) {
 	if k.isParallel && calls.parallelSince == 0 {
 		calls.parallelSince = k.cause
 	}
-	put(&k.names, name, calls)
+	PutLazily(&k.names, name, calls)
 
 	// Stored jobs depend on this, since a child with another id would run twice: children go by their numbers until branches, signals or replies can change those.
 	if e.Kind != KindChild || k.wasParallel || k.signals != 0 || k.hasDialogKeys && len(j.dialogs) > 0 {

@@ -78,7 +78,7 @@ func (j *Journal) reseed(rerun int) {
 			continue
 		}
 		if j.Commands[i].seed = rerun; j.Command(i+1).Kind == KindChild {
-			put(&j.Children, j.ChildID(i+1), i+1)
+			PutLazily(&j.Children, j.ChildID(i+1), i+1)
 			j.LastChildAt = j.Entries[rerun].At
 		}
 	}

@@ -39,7 +39,7 @@ func (j *Journal) Drained() (names []string) {
 		if !isDecided[name] && gotNothing && len(names) < maxDrained {
 			names = append(names, name)
 		}
-		put(&isDecided, name, true)
+		PutLazily(&isDecided, name, true)
 	}
 	for n := len(j.Commands); n >= 1; n-- {
 		if wait := j.Command(n); wait.Kind == KindAwait && !wait.IsDialog() {

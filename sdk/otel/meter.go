@@ -35,16 +35,17 @@ func (m *meter) own() metric.Meter {
 	return nil
 }
 
-// instrument is what all instruments have in common. Its Own is the one of the API that it implements.
-type instrument[Own any] struct {
+// instrument implements all instruments for numbers of type N. The API's interface shows either Add or Record.
+type instrument[N any] struct {
 	kind    uint32
 	name    string
 	details []byte
+	format  func(N) string
 
 	meter  *meter
-	create func(metric.Meter) (Own, error)
+	create func(metric.Meter) (any, error)
 	once   sync.Once
-	ofOwn  Own
+	ofOwn  any
 }
 
 type instrumentConfig interface {
@@ -52,7 +53,9 @@ type instrumentConfig interface {
 	Description() string
 }
 
-func newInstrument[Own any](m *meter, kind uint32, name string, config instrumentConfig, create func(metric.Meter) (Own, error)) *instrument[Own] {
+func newInstrument[N any](m *meter, kind uint32, name string, config instrumentConfig, format func(N) string,
+	create func(metric.Meter) (any, error),
+) *instrument[N] {
 	details := abi.AppendProperty(abi.AppendProperty(nil, "unit", config.Unit()), "description", config.Description())
 	details = abi.AppendProperty(abi.AppendProperty(details, "scope", m.name), "scope_version", metric.NewMeterConfig(m.options...).InstrumentationVersion())
 	if histogram, ok := config.(interface{ ExplicitBucketBoundaries() []float64 }); ok {
@@ -62,11 +65,11 @@ func newInstrument[Own any](m *meter, kind uint32, name string, config instrumen
 		}
 		details = abi.AppendProperty(details, "bounds", strings.Join(bounds, " "))
 	}
-	return &instrument[Own]{kind: kind, name: name, details: details, meter: m, create: create}
+	return &instrument[N]{kind: kind, name: name, details: details, format: format, meter: m, create: create}
 }
 
-// own returns the same instrument of the plugin's own provider, if it has one.
-func (i *instrument[Own]) own() (Own, bool) {
+// own returns the same instrument of the plugin's own provider, or nil.
+func (i *instrument[N]) own() any {
 	if ownMeterProvider() != nil {
 		i.once.Do(func() {
 			var err error
@@ -75,11 +78,37 @@ func (i *instrument[Own]) own() (Own, bool) {
 			}
 		})
 	}
-	return i.ofOwn, any(i.ofOwn) != nil
+	return i.ofOwn
 }
 
-func (i *instrument[Own]) record(ctx context.Context, amount string, set attribute.Set) {
-	record(ctx, i.kind, i.name, amount, attributeList(set.ToSlice()), i.details)
+type adder[N any] interface {
+	Add(context.Context, N, ...metric.AddOption)
+}
+
+type recorder[N any] interface {
+	Record(context.Context, N, ...metric.RecordOption)
+}
+
+func (*instrument[N]) Enabled(context.Context) bool { return true }
+
+func (i *instrument[N]) Add(ctx context.Context, value N, options ...metric.AddOption) {
+	if own, ok := i.own().(adder[N]); ok {
+		own.Add(ctx, value, options...)
+	} else {
+		i.record(ctx, value, metric.NewAddConfig(options).Attributes())
+	}
+}
+
+func (i *instrument[N]) Record(ctx context.Context, value N, options ...metric.RecordOption) {
+	if own, ok := i.own().(recorder[N]); ok {
+		own.Record(ctx, value, options...)
+	} else {
+		i.record(ctx, value, metric.NewRecordConfig(options).Attributes())
+	}
+}
+
+func (i *instrument[N]) record(ctx context.Context, value N, set attribute.Set) {
+	record(ctx, i.kind, i.name, i.format(value), attributeList(set.ToSlice()), i.details)
 }
 
 func record(ctx context.Context, kind uint32, name, amount string, attributes, details []byte) {

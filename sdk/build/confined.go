@@ -1,7 +1,6 @@
 package build
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -78,18 +77,11 @@ func (t *toolchain) checkModFile(ctx context.Context, file, temp string) error {
 
 // rejectAssembly must precede each compilation, since build tags decide which files count.
 func (c *compiler) rejectAssembly(ctx context.Context) error {
-	listed, err := c.runWithOverlay(ctx, "list", "-e", "-deps", "-json=Dir,SFiles,SysoFiles", ".")
+	listed, err := c.list(ctx, "-deps", "-json=Dir,SFiles,SysoFiles", ".")
 	if err != nil {
 		return err
 	}
-	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
-		var p struct {
-			Dir               string
-			SFiles, SysoFiles []string
-		}
-		if err := decoder.Decode(&p); err != nil {
-			return err
-		}
+	for _, p := range listed {
 		isStandard := strings.HasPrefix(p.Dir, filepath.Join(c.goroot, "src")+string(filepath.Separator))
 		if files := slices.Concat(p.SFiles, p.SysoFiles); len(files) > 0 && !isStandard {
 			return fmt.Errorf("%s is assembly or object code, which can include any file; an untrusted build takes only Go", filepath.Join(p.Dir, files[0]))

@@ -1,10 +1,7 @@
 package build
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 )
@@ -26,16 +23,12 @@ const oldestOtelMinor = 27
 
 // inspectOtel reports whether the plugin's copy of the SDK has parley/sdk/otel, and how to build that.
 func (c *compiler) inspectOtel(ctx context.Context, main *listedPackage) (available bool, tags []string, _ error) {
-	listed, err := c.runWithOverlay(ctx, "list", "-e", "-find", "-json=GoFiles,Module", sdkOtel, otelTraceAPI)
-	if err != nil {
+	listed, err := c.list(ctx, "-find", "-json=GoFiles,Module", sdkOtel, otelTraceAPI)
+	if err != nil || len(listed) < 2 {
 		return false, nil, err
 	}
-	var adapter, traceAPI listedPackage
-	decoder := json.NewDecoder(bytes.NewReader(listed))
-	if err := errors.Join(decoder.Decode(&adapter), decoder.Decode(&traceAPI)); err != nil {
-		return false, nil, err
-	}
-	return len(adapter.GoFiles) > 0, otelTags(main, &traceAPI), nil
+	adapter, traceAPI := &listed[0], &listed[1]
+	return len(adapter.GoFiles) > 0, otelTags(main, traceAPI), nil
 }
 
 // otelTags leave out the parts of parley/sdk/otel that the plugin's go.mod cannot build.

@@ -26,25 +26,32 @@ type program struct {
 
 // listedPackage is a part of the output of go list.
 type listedPackage struct {
-	ImportPath    string
-	GoFiles, Deps []string
-	Module        struct{ Version string }
+	ImportPath, Dir   string
+	GoFiles, Deps     []string
+	SFiles, SysoFiles []string
+	Module            struct{ Version string }
+}
+
+// list runs go list, which also lists the packages that have errors.
+func (c *compiler) list(ctx context.Context, args ...string) (all []listedPackage, _ error) {
+	text, err := c.runWithOverlay(ctx, "list", append([]string{"-e"}, args...)...)
+	for decoder := json.NewDecoder(bytes.NewReader(text)); err == nil && decoder.More(); {
+		all = append(all, listedPackage{})
+		err = decoder.Decode(&all[len(all)-1])
+	}
+	return all, err
 }
 
 // inspect leaves errors in the source to the compiler.
 func (c *compiler) inspect(ctx context.Context) (program, error) {
 	const sdkHTTP, sdkFlow = sdkModule + "/sdk/http", sdkModule + "/sdk/flow"
-	listed, err := c.runWithOverlay(ctx, "list", "-e", "-json=ImportPath,GoFiles,Deps,Module", ".", sdkHTTP, sdkFlow)
+	listed, err := c.list(ctx, "-json=ImportPath,GoFiles,Deps,Module", ".", sdkHTTP, sdkFlow)
 	if err != nil {
 		return program{}, err
 	}
 	var main listedPackage
 	sdkHasHook, sdkHasTimeline := false, false
-	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
-		var p listedPackage
-		if err := decoder.Decode(&p); err != nil {
-			return program{}, err
-		}
+	for _, p := range listed {
 		switch p.ImportPath {
 		case sdkHTTP:
 			sdkHasHook = slices.Contains(p.GoFiles, "hook.go")

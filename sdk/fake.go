@@ -135,7 +135,7 @@ func (f *Fake) Run(h Handler) Outcome {
 	}
 	f.staged, f.seen, f.calls, f.activeSpan = Outcome{Pause: -1}, nil, nil, 0
 	f.measured = nil
-	u := &Unit{host: f.host(), buf: &buffers{}}
+	u := &Unit{host: host{f}, buf: &buffers{}}
 	u.buf.reset()
 	var err error
 	observed := h
@@ -173,21 +173,8 @@ func (f *Fake) apply(e Effect) {
 	}
 }
 
-// host is a Unit's interface to the host, grouped by topic. Inside WebAssembly it is the imported functions.
-type host struct {
-	fakeMessages
-	fakeDialogs
-	fakeQueues
-	fakeState
-	fakeAttempt
-	fakeHTTP
-	fakeSQL
-	fakeJob
-}
-
-func (f *Fake) host() host {
-	return host{fakeMessages{f}, fakeDialogs{f}, fakeQueues{f}, fakeState{f}, fakeAttempt{f}, fakeHTTP{f}, fakeSQL{f}, fakeJob{f}}
-}
+// host is a Unit's interface to the host, with a file for each topic. Inside WebAssembly it is the imported functions.
+type host struct{ *Fake }
 
 // stage records an effect until the attempt ends, unless Fake.Refuse rejects it.
 func (f *Fake) stage(e Effect) int32 {

@@ -10,16 +10,13 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeState is the state of a Fake's conversation group, as the attempt sees it.
-type fakeState struct{ *Fake }
-
 // grouped reports whether the unit belongs to a conversation group and therefore has state.
-func (f fakeState) grouped() bool {
+func (f host) grouped() bool {
 	return len(f.Messages) > 0 && (f.Messages[0].Conversation != "" || f.Messages[0].Session != "")
 }
 
-// refused returns the error code for a state access, or 0 if state is available.
-func (f fakeState) refused() int32 {
+// stateError returns the error code for a state access, or 0 if state is available.
+func (f host) stateError() int32 {
 	switch {
 	case !f.grouped():
 		return int32(abi.ErrNoState)
@@ -29,8 +26,8 @@ func (f fakeState) refused() int32 {
 	return 0
 }
 
-func (f fakeState) stateGet(key string, buf []byte) int32 {
-	if no := f.refused(); no != 0 {
+func (f host) stateGet(key string, buf []byte) int32 {
+	if no := f.stateError(); no != 0 {
 		return no
 	}
 	v, ok := f.State[key]
@@ -47,41 +44,38 @@ func (f fakeState) stateGet(key string, buf []byte) int32 {
 	return fill(buf, string(v))
 }
 
-func (f fakeState) statePut(key string, value []byte) int32 {
-	if no := f.refused(); no != 0 {
+func (f host) statePut(key string, value []byte) int32 {
+	if no := f.stateError(); no != 0 {
 		return no
 	}
 	return f.stage(Effect{Kind: EffectPutState, Key: key, Value: slices.Clone(value)})
 }
 
-func (f fakeState) stateDelete(key string) int32 {
-	if no := f.refused(); no != 0 {
+func (f host) stateDelete(key string) int32 {
+	if no := f.stateError(); no != 0 {
 		return no
 	}
 	return f.stage(Effect{Kind: EffectDeleteState, Key: key})
 }
 
-// fakeAttempt implements the host functions about the attempt and its outcome.
-type fakeAttempt struct{ *Fake }
-
-func (f fakeAttempt) deadLetter(reason, desc string) int32 {
+func (f host) deadLetter(reason, desc string) int32 {
 	f.staged.Reason, f.staged.Description = reason, desc
 	return 0
 }
 
-func (f fakeAttempt) retryAfter(ms int64) int32 {
+func (f host) retryAfter(ms int64) int32 {
 	f.staged.Pause = time.Duration(ms) * time.Millisecond
 	return 0
 }
 
-func (f fakeAttempt) fail(string) int32 { return 0 }
+func (f host) fail(string) int32 { return 0 }
 
-func (f fakeAttempt) log(_ int32, text string) int32 {
+func (f host) log(_ int32, text string) int32 {
 	f.staged.Logs = append(f.staged.Logs, text)
 	return 0
 }
 
-func (f fakeAttempt) config(key string, buf []byte) int32 {
+func (f host) config(key string, buf []byte) int32 {
 	v, ok := f.Config[key]
 	if !ok {
 		return int32(abi.ErrNotFound)
@@ -89,7 +83,7 @@ func (f fakeAttempt) config(key string, buf []byte) int32 {
 	return fill(buf, v)
 }
 
-func (f fakeAttempt) secret(name string, buf []byte) int32 {
+func (f host) secret(name string, buf []byte) int32 {
 	v, ok := f.Secrets[name]
 	if !ok {
 		return int32(abi.ErrDenied)
@@ -97,16 +91,16 @@ func (f fakeAttempt) secret(name string, buf []byte) int32 {
 	return fill(buf, v)
 }
 
-func (f fakeAttempt) now() int64 {
+func (f host) now() int64 {
 	if f.Time.IsZero() {
 		return time.Now().UnixNano()
 	}
 	return f.Time.UnixNano()
 }
 
-func (f fakeAttempt) random(buf []byte) int32 {
+func (f host) random(buf []byte) int32 {
 	rand.Read(buf) // never fails
 	return 0
 }
 
-func (f fakeAttempt) traceparent(buf []byte) int32 { return fill(buf, "") }
+func (f host) traceparent(buf []byte) int32 { return fill(buf, "") }

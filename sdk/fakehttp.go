@@ -13,16 +13,13 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeHTTP answers calls with Fake.HTTP.
-type fakeHTTP struct{ *Fake }
-
 // fakeCall is the outcome of a call.
 type fakeCall struct {
 	resp *Response
 	err  error
 }
 
-func (f fakeHTTP) httpStart(req *Request, headers []byte) int32 {
+func (f host) httpStart(req *Request, headers []byte) int32 {
 	uploads := false
 	abi.ParseProperties(headers, func(name, _ []byte) { uploads = uploads || string(name) == abi.HeaderUpload })
 	if uploads { // a fake request is whole
@@ -40,7 +37,7 @@ func (f fakeHTTP) httpStart(req *Request, headers []byte) int32 {
 	return int32(len(f.calls))
 }
 
-func (f fakeHTTP) httpWait(call int32, _ int64) int32 {
+func (f host) httpWait(call int32, _ int64) int32 {
 	c, code := f.calls[call-1], abi.ErrUnreachable
 	if c.err != nil {
 		errors.As(c.err, &code)
@@ -49,7 +46,7 @@ func (f fakeHTTP) httpWait(call int32, _ int64) int32 {
 	return int32(cmp.Or(c.resp.Status, 200))
 }
 
-func (f fakeHTTP) httpRead(call int32, part uint32, buf []byte) int32 {
+func (f host) httpRead(call int32, part uint32, buf []byte) int32 {
 	if part >= abi.PartChunk || call == 0 { // a fake response is whole
 		return int32(abi.ErrField)
 	}
@@ -69,10 +66,10 @@ func (f fakeHTTP) httpRead(call int32, part uint32, buf []byte) int32 {
 	return fill(buf, string(list))
 }
 
-func (fakeHTTP) httpClose(int32) int32 { return 0 }
+func (host) httpClose(int32) int32 { return 0 }
 
-func (f fakeHTTP) messageKey(i uint32, label string, buf []byte) int32 {
-	m := fakeMessages(f).message(i)
+func (f host) messageKey(i uint32, label string, buf []byte) int32 {
+	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)
 	}
@@ -85,7 +82,7 @@ func (m *FakeMessage) uid(i uint32) string {
 	return cmp.Or(m.UID, m.ID+"#"+strconv.FormatInt(m.Sequence+int64(i), 10))
 }
 
-func (f fakeHTTP) postpone(ms int64) int32 {
+func (f host) postpone(ms int64) int32 {
 	f.staged.Postponed, f.staged.Pause = true, time.Duration(ms)*time.Millisecond
 	return 0
 }

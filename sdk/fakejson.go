@@ -11,7 +11,7 @@ import (
 )
 
 // messageJSON implements message_json with the standard library's decoder: slow, but easy to verify.
-func (f fakeMessages) messageJSON(i uint32, spec string, buf []byte) int32 {
+func (f host) messageJSON(i uint32, spec string, buf []byte) int32 {
 	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)

@@ -3,6 +3,8 @@
 package sdk
 
 import (
+	"cmp"
+	"encoding/binary"
 	"maps"
 	"slices"
 	"time"
@@ -10,12 +12,10 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeMessages implements the host functions for messages: those of the unit, and those that the last Peek or Retained found.
-type fakeMessages struct{ *Fake }
+func (f host) messageCount() int32 { return int32(len(f.Messages)) }
 
-func (f fakeMessages) messageCount() int32 { return int32(len(f.Messages)) }
-
-func (f fakeMessages) message(i uint32) *FakeMessage {
+// message returns one of the unit, or one that the last Peek or Retained found, or nil.
+func (f host) message(i uint32) *FakeMessage {
 	list := f.Messages
 	if i >= abi.FirstSeen {
 		list, i = f.seen, i-abi.FirstSeen
@@ -26,24 +26,16 @@ func (f fakeMessages) message(i uint32) *FakeMessage {
 	return &list[i]
 }
 
-func (f fakeMessages) messageField(i, field uint32, buf []byte) int32 {
+func (f host) messageField(i, field uint32, buf []byte) int32 {
 	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)
 	}
-	kind := m.Kind
-	if kind == "" {
-		kind = Application
-	}
-	typ := m.Type
-	if typ == "" {
-		typ = "DEFAULT"
-	}
 	fields := [...]string{
-		abi.FieldMessageID: m.ID, abi.FieldSessionID: m.Session, abi.FieldType: typ,
+		abi.FieldMessageID: m.ID, abi.FieldSessionID: m.Session, abi.FieldType: cmp.Or(m.Type, "DEFAULT"),
 		abi.FieldConversation: m.Conversation, abi.FieldGroup: m.Group, abi.FieldService: m.Service,
 		abi.FieldFarService: m.FarService, abi.FieldContract: m.Contract, abi.FieldValidation: m.Validation,
-		abi.FieldKind: string(kind), abi.FieldQueue: f.Queue, abi.FieldStatus: status(i, m), abi.FieldUID: m.uid(i),
+		abi.FieldKind: string(cmp.Or(m.Kind, Application)), abi.FieldQueue: f.Queue, abi.FieldStatus: status(i, m), abi.FieldUID: m.uid(i),
 	}
 	if i := field - abi.FieldContentType; field >= abi.FieldContentType {
 		return fill(buf, *m.Standard.fields()[i])
@@ -53,16 +45,13 @@ func (f fakeMessages) messageField(i, field uint32, buf []byte) int32 {
 
 // status returns the status of message i. The unit's own messages are locked.
 func status(i uint32, m *FakeMessage) string {
-	switch {
-	case i < abi.FirstSeen:
+	if i < abi.FirstSeen {
 		return "locked"
-	case m.Status == "":
-		return "ready"
 	}
-	return m.Status
+	return cmp.Or(m.Status, "ready")
 }
 
-func (f fakeMessages) messageNumber(i, number uint32, out *[8]byte) int32 {
+func (f host) messageNumber(i, number uint32, out *[8]byte) int32 {
 	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)
@@ -88,17 +77,11 @@ func (f fakeMessages) messageNumber(i, number uint32, out *[8]byte) int32 {
 		numbers[abi.NumberDelivery]++
 		numbers[abi.NumberRetained] = 1
 	}
-	le64(out, numbers[number])
+	binary.LittleEndian.PutUint64(out[:], uint64(numbers[number]))
 	return 0
 }
 
-func le64(out *[8]byte, v int64) {
-	for i := range out {
-		out[i] = byte(v >> (8 * i))
-	}
-}
-
-func (f fakeMessages) messageProperty(i uint32, name string, buf []byte) int32 {
+func (f host) messageProperty(i uint32, name string, buf []byte) int32 {
 	v, refused := f.value(i, name)
 	if refused != 0 {
 		return int32(refused)
@@ -107,7 +90,7 @@ func (f fakeMessages) messageProperty(i uint32, name string, buf []byte) int32 {
 }
 
 // value returns a property of message i, or an error code.
-func (f fakeMessages) value(i uint32, name string) (Value, abi.Errno) {
+func (f host) value(i uint32, name string) (Value, abi.Errno) {
 	m := f.message(i)
 	if m == nil {
 		return Value{}, abi.ErrIndex
@@ -128,7 +111,7 @@ func (m *FakeMessage) value(name string) (Value, bool) {
 	return Text(text), ok
 }
 
-func (f fakeMessages) messagePropertyType(i uint32, name string) int32 {
+func (f host) messagePropertyType(i uint32, name string) int32 {
 	v, refused := f.value(i, name)
 	if refused != 0 {
 		return int32(refused)
@@ -136,20 +119,15 @@ func (f fakeMessages) messagePropertyType(i uint32, name string) int32 {
 	return int32(v.typ)
 }
 
-func (f fakeMessages) messageProperties(i uint32, buf []byte) int32 {
+func (f host) messageProperties(i uint32, buf []byte) int32 {
 	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)
 	}
-	names := make(map[string]bool)
-	for name := range m.Properties {
-		names[name] = true
-	}
-	for name := range m.Values {
-		names[name] = true
-	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(m.Properties)), maps.Keys(m.Values))
+	slices.Sort(names)
 	var list []byte
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	for _, name := range slices.Compact(names) {
 		if !abi.SystemProperty(name) {
 			v, _ := m.value(name)
 			list = abi.AppendProperty(list, name, v.text)
@@ -158,7 +136,7 @@ func (f fakeMessages) messageProperties(i uint32, buf []byte) int32 {
 	return fill(buf, string(list))
 }
 
-func (f fakeMessages) messageBody(i uint32, buf []byte) int32 {
+func (f host) messageBody(i uint32, buf []byte) int32 {
 	m := f.message(i)
 	if m == nil {
 		return int32(abi.ErrIndex)
@@ -166,18 +144,18 @@ func (f fakeMessages) messageBody(i uint32, buf []byte) int32 {
 	return fill(buf, string(m.Body))
 }
 
-func (f fakeMessages) messageDeadLetter(i uint32, reason, description string) int32 {
+func (f host) messageDeadLetter(i uint32, reason, description string) int32 {
 	return f.single(Effect{Kind: EffectDeadLetter, Index: int(i), Reason: reason, Text: description})
 }
 
-func (f fakeMessages) messageDefer(i uint32) int32 {
+func (f host) messageDefer(i uint32) int32 {
 	if uint64(i) < uint64(len(f.Messages)) && f.Messages[i].Conversation != "" {
 		return int32(abi.ErrInvalid)
 	}
 	return f.single(Effect{Kind: EffectDefer, Index: int(i)})
 }
 
-func (f fakeMessages) messageRetry(i uint32, text string, pauseMS int64) int32 {
+func (f host) messageRetry(i uint32, text string, pauseMS int64) int32 {
 	if uint64(i) < uint64(len(f.Messages)) && f.Messages[i].Conversation+f.Messages[i].Session != "" {
 		return int32(abi.ErrInvalid)
 	}
@@ -185,7 +163,7 @@ func (f fakeMessages) messageRetry(i uint32, text string, pauseMS int64) int32 {
 }
 
 // single stages a dead-letter, retry or defer of one message. As on a real host, the last call for a message wins.
-func (f fakeMessages) single(one Effect) int32 {
+func (f host) single(one Effect) int32 {
 	if uint64(one.Index) >= uint64(len(f.Messages)) {
 		return int32(abi.ErrIndex)
 	}

@@ -11,10 +11,7 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeQueues implements the host functions for queues other than the handler's.
-type fakeQueues struct{ *Fake }
-
-func (f fakeQueues) queueSend(queue string, out *Outgoing, _ []byte) int32 {
+func (f host) queueSend(queue string, out *Outgoing, _ []byte) int32 {
 	if out.Delay < 0 || out.TTL < 0 || out.Priority < 0 || out.Priority > 10 || !utf8.ValidString(out.ID+out.Session+out.Type) || !sendable(out) {
 		return int32(abi.ErrInvalid)
 	}
@@ -53,7 +50,7 @@ func own(out *Outgoing) Outgoing {
 
 func (f *Fake) lacks(capability string) bool { return slices.Contains(f.Lacks, capability) }
 
-func (f fakeQueues) queuePeek(queue string, from int64, most uint32) int32 {
+func (f host) queuePeek(queue string, from int64, most uint32) int32 {
 	messages, known := f.Queues[queue]
 	switch {
 	case queue == "" || from < 0 || most == 0 || most > 100:
@@ -72,7 +69,7 @@ func (f fakeQueues) queuePeek(queue string, from int64, most uint32) int32 {
 	return int32(len(f.seen))
 }
 
-func (f fakeQueues) conversationEnd(queue, conversation string, code int32, text string) int32 {
+func (f host) conversationEnd(queue, conversation string, code int32, text string) int32 {
 	switch {
 	case queue == "" || conversation == "" || code <= 0 || text == "":
 		return int32(abi.ErrInvalid)
@@ -82,7 +79,7 @@ func (f fakeQueues) conversationEnd(queue, conversation string, code int32, text
 	return f.stage(Effect{Kind: EffectEndOther, Queue: queue, Conversation: conversation, Code: int(code), Text: text})
 }
 
-func (f fakeQueues) queueEnable(queue string, epoch int64) int32 {
+func (f host) queueEnable(queue string, epoch int64) int32 {
 	switch {
 	case queue == "" || epoch < 0:
 		return int32(abi.ErrInvalid)

@@ -20,7 +20,7 @@ type FakeSpan struct {
 	Error      string            // the description of that status
 }
 
-func (f fakeAttempt) spanStart(name string) int32 {
+func (f host) spanStart(name string) int32 {
 	if description, fails := strings.CutPrefix(name, abi.FailSpanPrefix); fails {
 		f.setSpanField(f.activeSpan, abi.SpanError, description)
 		return 0
@@ -32,14 +32,14 @@ func (f fakeAttempt) spanStart(name string) int32 {
 }
 
 // spanEnd need not choose the next active span, because the SDK always does.
-func (f fakeAttempt) spanEnd(span int32) int32 {
+func (f host) spanEnd(span int32) int32 {
 	if span >= abi.ActivateSpan {
 		f.activeSpan = span - abi.ActivateSpan
 	}
 	return 0
 }
 
-func (f fakeAttempt) setSpanField(span int32, field uint32, text string) {
+func (f host) setSpanField(span int32, field uint32, text string) {
 	if span == 0 {
 		return
 	}
@@ -58,9 +58,9 @@ type fakeTelemetry struct{ unit *Unit }
 
 func (u *Unit) fakeTelemetry() attempt.Telemetry { return fakeTelemetry{u} }
 
-func (t fakeTelemetry) edit(change func(f fakeAttempt)) {
+func (t fakeTelemetry) edit(change func(f host)) {
 	t.unit.call(func(h host) int32 {
-		change(h.fakeAttempt)
+		change(h)
 		return 0
 	})
 }
@@ -71,7 +71,7 @@ func (t fakeTelemetry) Attribute(span int32, key string, typ uint32, value strin
 		abi.ParseValues([]byte(value), func(item []byte, _ bool) { items = append(items, string(item)) })
 		value = strings.Join(items, ",")
 	}
-	t.edit(func(f fakeAttempt) {
+	t.edit(func(f host) {
 		attributes := &f.staged.Attributes
 		if span > 0 {
 			attributes = &f.staged.SpanTree[span-1].Attributes
@@ -84,13 +84,13 @@ func (t fakeTelemetry) Attribute(span int32, key string, typ uint32, value strin
 }
 
 func (t fakeTelemetry) Set(span int32, field uint32, text string) {
-	t.edit(func(f fakeAttempt) { f.setSpanField(span, field, text) })
+	t.edit(func(f host) { f.setSpanField(span, field, text) })
 }
 
 func (t fakeTelemetry) Get(_ int32, field uint32) string {
 	name := map[uint32]string{abi.SpanTraceparent: "traceparent", abi.SpanTracestate: "tracestate", abi.SpanBaggage: "baggage"}[field]
 	value := ""
-	t.edit(func(f fakeAttempt) {
+	t.edit(func(f host) {
 		if len(f.Messages) > 0 { // as on a host without tracing
 			value = f.Messages[0].Properties[name]
 		}
@@ -99,7 +99,7 @@ func (t fakeTelemetry) Get(_ int32, field uint32) string {
 }
 
 func (t fakeTelemetry) Event(span int32, name string, _ []byte, _ int64) {
-	t.edit(func(f fakeAttempt) {
+	t.edit(func(f host) {
 		if span > 0 {
 			f.staged.SpanTree[span-1].Events = append(f.staged.SpanTree[span-1].Events, name)
 		}
@@ -119,7 +119,7 @@ func (t fakeTelemetry) Record(_ uint32, name, amount string, attributes, _ []byt
 			m.onCommit = string(text) == "true"
 		}
 	})
-	t.edit(func(f fakeAttempt) { f.measured = append(f.measured, m) })
+	t.edit(func(f host) { f.measured = append(f.measured, m) })
 }
 
 type fakeMeasurement struct {

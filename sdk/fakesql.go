@@ -9,13 +9,10 @@ import (
 	"parley/sdk/abi"
 )
 
-// fakeSQL answers statements with Fake.SQL.
-type fakeSQL struct{ *Fake }
+func (f host) sqlDatabase(buf []byte) int32 { return fill(buf, f.Database) }
+func (f host) sqlRead(buf []byte) int32     { return fill(buf, string(f.sqlOutcome)) }
 
-func (f fakeSQL) sqlDatabase(buf []byte) int32 { return fill(buf, f.Database) }
-func (f fakeSQL) sqlRead(buf []byte) int32     { return fill(buf, string(f.sqlOutcome)) }
-
-func (f fakeSQL) sqlRun(text string, params []byte) int32 {
+func (f host) sqlRun(text string, params []byte) int32 {
 	s := SQLStatement{Text: text}
 	_, params = abi.CutWait(params)
 	abi.ParseParams(params, func(value []byte, isBytes bool) {
@@ -55,7 +52,7 @@ func (f fakeSQL) sqlRun(text string, params []byte) int32 {
 	return int32(max(result.Count, len(result.Rows)))
 }
 
-func (f fakeSQL) addToOutcome(values ...[]byte) {
+func (f host) addToOutcome(values ...[]byte) {
 	for _, value := range values {
 		f.sqlOutcome = abi.AppendValue(f.sqlOutcome, value)
 	}

@@ -129,25 +129,8 @@ func abiSpanStart(name string) int32
 //go:wasmimport parley_v1 span_end
 func abiSpanEnd(span int32) int32
 
-// host gives access to the imported functions, grouped by topic. Outside WebAssembly it is backed by a Fake.
-type host struct {
-	messageImports
-	dialogImports
-	queueImports
-	stateImports
-	attemptImports
-	httpImports
-	sqlImports
-	jobImports
-}
-
-type (
-	messageImports struct{} // messages of the unit, and those that Peek or Retained found
-	dialogImports  struct{} // conversations
-	queueImports   struct{} // queues other than the handler's
-	stateImports   struct{} // the state of the conversation group
-	attemptImports struct{} // the attempt and its end
-)
+// host gives access to the imported functions. Outside WebAssembly it is backed by a Fake.
+type host struct{}
 
 // life records whether a unit has ended. It needs no lock: in WebAssembly, Go runs one goroutine at a time and switches only
 // when it blocks, so nothing runs between enter and the host call.
@@ -178,42 +161,42 @@ func (*Unit) fakeTelemetry() attempt.Telemetry { return nil }
 
 func ptr(b []byte) (*byte, uint32) { return unsafe.SliceData(b), uint32(len(b)) }
 
-func (messageImports) messageCount() int32 { return abiMessageCount() }
+func (host) messageCount() int32 { return abiMessageCount() }
 
-func (messageImports) messageField(i, field uint32, buf []byte) int32 {
+func (host) messageField(i, field uint32, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageField(i, field, p, n)
 }
 
-func (messageImports) messageNumber(i, number uint32, out *[8]byte) int32 {
+func (host) messageNumber(i, number uint32, out *[8]byte) int32 {
 	return abiMessageNumber(i, number, &out[0])
 }
 
-func (messageImports) messageProperty(i uint32, name string, buf []byte) int32 {
+func (host) messageProperty(i uint32, name string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageProperty(i, name, p, n)
 }
 
-func (messageImports) messagePropertyType(i uint32, name string) int32 {
+func (host) messagePropertyType(i uint32, name string) int32 {
 	return abiMessagePropertyType(i, name)
 }
 
-func (messageImports) messageProperties(i uint32, buf []byte) int32 {
+func (host) messageProperties(i uint32, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageProperties(i, p, n)
 }
 
-func (messageImports) messageBody(i uint32, buf []byte) int32 {
+func (host) messageBody(i uint32, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageBody(i, p, n)
 }
 
-func (messageImports) messageJSON(i uint32, spec string, buf []byte) int32 {
+func (host) messageJSON(i uint32, spec string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageJSON(i, spec, p, n)
 }
 
-func (dialogImports) dialogBegin(d *Dialog, lifetimeMS int64, buf []byte) int32 {
+func (host) dialogBegin(d *Dialog, lifetimeMS int64, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiDialogBegin(d.From, d.To, d.Contract, d.Group, lifetimeMS, p, n)
 }
@@ -233,102 +216,102 @@ func (out *Outgoing) say() {
 	}
 }
 
-func (dialogImports) dialogSend(conversation string, out *Outgoing, props []byte) int32 {
+func (host) dialogSend(conversation string, out *Outgoing, props []byte) int32 {
 	out.say()
 	p, pn := ptr(props)
 	b, bn := ptr(out.Body)
 	return abiDialogSend(conversation, out.Type, p, pn, b, bn)
 }
 
-func (dialogImports) dialogEnd(conversation string) int32 { return abiDialogEnd(conversation) }
+func (host) dialogEnd(conversation string) int32 { return abiDialogEnd(conversation) }
 
-func (dialogImports) dialogEndError(conversation string, code int32, text string) int32 {
+func (host) dialogEndError(conversation string, code int32, text string) int32 {
 	return abiDialogEndError(conversation, code, text)
 }
 
-func (dialogImports) dialogMove(conversation, group string) int32 {
+func (host) dialogMove(conversation, group string) int32 {
 	return abiDialogMove(conversation, group)
 }
 
-func (dialogImports) dialogRetained(conversation string) int32 {
+func (host) dialogRetained(conversation string) int32 {
 	return abiDialogRetained(conversation)
 }
 
-func (queueImports) queuePeek(queue string, from int64, most uint32) int32 {
+func (host) queuePeek(queue string, from int64, most uint32) int32 {
 	return abiQueuePeek(queue, from, most)
 }
 
-func (queueImports) conversationEnd(queue, conversation string, code int32, text string) int32 {
+func (host) conversationEnd(queue, conversation string, code int32, text string) int32 {
 	return abiConversationEnd(queue, conversation, code, text)
 }
 
-func (queueImports) queueEnable(queue string, epoch int64) int32 { return abiQueueEnable(queue, epoch) }
+func (host) queueEnable(queue string, epoch int64) int32 { return abiQueueEnable(queue, epoch) }
 
-func (dialogImports) timerAfter(conversation string, ms int64) int32 {
+func (host) timerAfter(conversation string, ms int64) int32 {
 	return abiTimerAfter(conversation, ms)
 }
 
-func (dialogImports) timerCron(conversation, spec, zone string) int32 {
+func (host) timerCron(conversation, spec, zone string) int32 {
 	return abiTimerCron(conversation, spec, zone)
 }
 
-func (dialogImports) timerCancel(conversation string) int32 { return abiTimerCancel(conversation) }
+func (host) timerCancel(conversation string) int32 { return abiTimerCancel(conversation) }
 
-func (stateImports) stateGet(key string, buf []byte) int32 {
+func (host) stateGet(key string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiStateGet(key, p, n)
 }
 
-func (stateImports) statePut(key string, value []byte) int32 {
+func (host) statePut(key string, value []byte) int32 {
 	p, n := ptr(value)
 	return abiStatePut(key, p, n)
 }
 
-func (stateImports) stateDelete(key string) int32 { return abiStateDelete(key) }
+func (host) stateDelete(key string) int32 { return abiStateDelete(key) }
 
-func (queueImports) queueSend(queue string, out *Outgoing, props []byte) int32 {
+func (host) queueSend(queue string, out *Outgoing, props []byte) int32 {
 	out.say()
 	p, pn := ptr(props)
 	b, bn := ptr(out.Body)
 	return abiQueueSend(queue, out.Type, out.ID, out.Session, p, pn, b, bn, out.Delay.Milliseconds(), out.TTL.Milliseconds())
 }
 
-func (attemptImports) deadLetter(reason, description string) int32 {
+func (host) deadLetter(reason, description string) int32 {
 	return abiDeadLetter(reason, description)
 }
 
-func (messageImports) messageDeadLetter(i uint32, reason, description string) int32 {
+func (host) messageDeadLetter(i uint32, reason, description string) int32 {
 	return abiMessageDeadLetter(i, reason, description)
 }
 
-func (messageImports) messageRetry(i uint32, text string, ms int64) int32 {
+func (host) messageRetry(i uint32, text string, ms int64) int32 {
 	return abiMessageRetry(i, text, ms)
 }
 
-func (messageImports) messageDefer(i uint32) int32        { return abiMessageDefer(i) }
-func (attemptImports) retryAfter(ms int64) int32          { return abiRetryAfter(ms) }
-func (attemptImports) fail(text string) int32             { return abiFail(text) }
-func (attemptImports) log(level int32, text string) int32 { return abiLog(level, text) }
-func (attemptImports) now() int64                         { return abiNow() }
-func (attemptImports) spanStart(name string) int32        { return abiSpanStart(name) }
-func (attemptImports) spanEnd(span int32) int32           { return abiSpanEnd(span) }
+func (host) messageDefer(i uint32) int32        { return abiMessageDefer(i) }
+func (host) retryAfter(ms int64) int32          { return abiRetryAfter(ms) }
+func (host) fail(text string) int32             { return abiFail(text) }
+func (host) log(level int32, text string) int32 { return abiLog(level, text) }
+func (host) now() int64                         { return abiNow() }
+func (host) spanStart(name string) int32        { return abiSpanStart(name) }
+func (host) spanEnd(span int32) int32           { return abiSpanEnd(span) }
 
-func (attemptImports) config(key string, buf []byte) int32 {
+func (host) config(key string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiConfig(key, p, n)
 }
 
-func (attemptImports) secret(name string, buf []byte) int32 {
+func (host) secret(name string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiSecret(name, p, n)
 }
 
-func (attemptImports) random(buf []byte) int32 {
+func (host) random(buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiRandom(p, n)
 }
 
-func (attemptImports) traceparent(buf []byte) int32 {
+func (host) traceparent(buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiTraceparent(p, n)
 }

@@ -18,25 +18,22 @@ func abiMessageKey(index uint32, label string, buf *byte, bufLen uint32) int32
 //go:wasmimport parley_v1 postpone
 func abiPostpone(pauseMS int64) int32
 
-// httpImports are the calls to other services.
-type httpImports struct{}
-
-func (httpImports) httpStart(req *Request, headers []byte) int32 {
+func (host) httpStart(req *Request, headers []byte) int32 {
 	h, hn := ptr(headers)
 	b, bn := ptr(req.Body)
 	return abiHTTPStart(req.Method, req.URL, h, hn, b, bn)
 }
 
-func (httpImports) httpRead(call int32, part uint32, buf []byte) int32 {
+func (host) httpRead(call int32, part uint32, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiHTTPRead(call, part, p, n)
 }
 
-func (httpImports) messageKey(i uint32, label string, buf []byte) int32 {
+func (host) messageKey(i uint32, label string, buf []byte) int32 {
 	p, n := ptr(buf)
 	return abiMessageKey(i, label, p, n)
 }
 
-func (httpImports) httpWait(call int32, ms int64) int32 { return abiHTTPWait(call, ms) }
-func (httpImports) httpClose(call int32) int32          { return abiHTTPClose(call) }
-func (httpImports) postpone(ms int64) int32             { return abiPostpone(ms) }
+func (host) httpWait(call int32, ms int64) int32 { return abiHTTPWait(call, ms) }
+func (host) httpClose(call int32) int32          { return abiHTTPClose(call) }
+func (host) postpone(ms int64) int32             { return abiPostpone(ms) }

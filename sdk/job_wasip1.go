@@ -15,15 +15,12 @@ func abiJobSignal(queue, id, name string, value *byte, valueLen uint32) int32
 //go:wasmimport parley_v1 job_cancel
 func abiJobCancel(queue, id string) int32
 
-// jobImports are the host's functions for jobs.
-type jobImports struct{}
+func (host) jobResult(value []byte) int32     { return abiJobResult(ptr(value)) }
+func (host) jobProgress(value []byte) int32   { return abiJobProgress(ptr(value)) }
+func (host) jobOutput(chunk []byte) int32     { return abiJobOutput(ptr(chunk)) }
+func (host) jobCancel(queue, id string) int32 { return abiJobCancel(queue, id) }
 
-func (jobImports) jobResult(value []byte) int32     { return abiJobResult(ptr(value)) }
-func (jobImports) jobProgress(value []byte) int32   { return abiJobProgress(ptr(value)) }
-func (jobImports) jobOutput(chunk []byte) int32     { return abiJobOutput(ptr(chunk)) }
-func (jobImports) jobCancel(queue, id string) int32 { return abiJobCancel(queue, id) }
-
-func (jobImports) jobSignal(queue, id, name string, value []byte) int32 {
+func (host) jobSignal(queue, id, name string, value []byte) int32 {
 	at, size := ptr(value)
 	return abiJobSignal(queue, id, name, at, size)
 }

@@ -9,13 +9,10 @@ func abiSQLRun(text string, params *byte, paramsLen uint32) int32
 //go:wasmimport parley_v1 sql_read
 func abiSQLRead(buf *byte, bufLen uint32) int32
 
-// sqlImports are the statements of the attempt's transaction.
-type sqlImports struct{}
+func (host) sqlDatabase(buf []byte) int32 { return abiSQLDatabase(ptr(buf)) }
+func (host) sqlRead(buf []byte) int32     { return abiSQLRead(ptr(buf)) }
 
-func (sqlImports) sqlDatabase(buf []byte) int32 { return abiSQLDatabase(ptr(buf)) }
-func (sqlImports) sqlRead(buf []byte) int32     { return abiSQLRead(ptr(buf)) }
-
-func (sqlImports) sqlRun(text string, params []byte) int32 {
+func (host) sqlRun(text string, params []byte) int32 {
 	p, n := ptr(params)
 	return abiSQLRun(text, p, n)
 }

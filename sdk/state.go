@@ -1,8 +1,6 @@
 package sdk
 
 import (
-	"errors"
-
 	"parley/sdk/abi"
 )
 
@@ -11,13 +9,10 @@ import (
 // message.
 func (u *Unit) Get(key string) (value []byte, ok bool, err error) {
 	value, n := u.bytes(func(h host, buf []byte) int32 { return h.stateGet(key, buf) })
-	if err := result(n); err != nil {
-		if errors.Is(err, abi.ErrNotFound) {
-			err = nil
-		}
-		return nil, false, err
+	if abi.Errno(n) == abi.ErrNotFound {
+		return nil, false, nil
 	}
-	return value, true, nil
+	return value, n >= 0, result(n)
 }
 
 // Put sets key of the group's state to value.

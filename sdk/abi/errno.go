@@ -1,6 +1,9 @@
 package abi
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
 // Errno is a negative result of a function: why it did nothing. The zero value is success.
 type Errno int32
@@ -71,13 +74,8 @@ func (e Errno) Name() string {
 	if e >= 0 || e < -Errno(Errnos) {
 		return ""
 	}
-	text := errnoText[-e]
-	for i := range len(text) {
-		if text[i] == ':' {
-			return text[:i]
-		}
-	}
-	return text
+	name, _, _ := strings.Cut(errnoText[-e], ":")
+	return name
 }
 
 // Errnos is how many codes there are: they are -1 … -Errnos.

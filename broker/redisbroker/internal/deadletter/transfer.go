@@ -35,11 +35,11 @@ func (d *DeadLetters) stay(ctx context.Context, path string, letters []*broker.M
 			continue
 		}
 		why[i] = d.takes(ctx, path, m, status)
-		if ctx.Err() != nil || model.Unanswered(why[i]) {
+		if model.Unanswered(why[i]) {
 			return nil, why[i]
 		}
 	}
-	return why, nil
+	return why, ctx.Err()
 }
 
 // takes returns an error if the target queue of a transfer dead letter would reject it now. status caches queue statuses.

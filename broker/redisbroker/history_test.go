@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -187,15 +188,24 @@ func TestTheEmbeddedBrokerDropsOldHistory(t *testing.T) {
 
 // largestCall is a hook that notes the most bytes of arguments in one command or transaction, and can fail the writes of counters.
 type largestCall struct {
+	mu           sync.Mutex // the broker's background calls pass here too
 	bytes        int
 	countersLeft int // writes that go through; negative: all
+}
+
+// note returns the most bytes so far.
+func (l *largestCall) note(call string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.bytes = max(l.bytes, len(call))
+	return l.bytes
 }
 
 func (*largestCall) DialHook(next redis.DialHook) redis.DialHook { return next }
 
 func (l *largestCall) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
-		l.bytes = max(l.bytes, len(cmd.String()))
+		l.note(cmd.String())
 		return next(ctx, cmd)
 	}
 }
@@ -203,7 +213,7 @@ func (l *largestCall) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 func (l *largestCall) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return func(ctx context.Context, cmds []redis.Cmder) error {
 		if text := fmt.Sprint(cmds); cmds[0].Name() == "multi" {
-			l.bytes = max(l.bytes, len(text))
+			l.note(text)
 			if strings.Contains(text, "history:counters:") {
 				if l.countersLeft--; l.countersLeft == -1 {
 					return errors.New("cut short")
@@ -242,7 +252,7 @@ func TestALargeSampleIsWrittenInParts(t *testing.T) {
 	report(107)
 	x.ok(sample())
 	x.want(model.HistoryInterval, broker.Traffic{Committed: 10}, broker.Traffic{}, broker.Traffic{Committed: 60})
-	if calls.bytes > 40_000 {
-		t.Errorf("one call had %d bytes", calls.bytes)
+	if most := calls.note(""); most > 40_000 {
+		t.Errorf("one call had %d bytes", most)
 	}
 }

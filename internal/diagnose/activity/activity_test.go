@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,7 +30,7 @@ type memoryStore struct {
 
 	usage      model.PluginUsage // of all plugins
 	lastBatch  int64
-	losesReply bool // of AddUsage
+	losesReply atomic.Bool // of AddUsage
 }
 
 func (s *memoryStore) check(ctx context.Context) error {

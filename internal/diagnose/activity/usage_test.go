@@ -23,7 +23,7 @@ func (s *memoryStore) AddUsage(ctx context.Context, _ string, number int64, batc
 		}
 	}
 	s.lastBatch = number
-	if s.losesReply {
+	if s.losesReply.Load() {
 		return errors.New("the reply was lost")
 	}
 	return nil
@@ -68,7 +68,7 @@ func TestUsageOutlastsAnOutageAndIsNotCountedTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, p := start(t)
 		attempt := func(p host.Recorder) { p.Ended(invocation("v", 1), ended(model.VerdictCommit, 1)) }
-		s.losesReply = true
+		s.losesReply.Store(true)
 		for range 3 {
 			attempt(p)
 			s.wantUsage(t, model.PluginUsage{Attempts: 1, HandlerTime: 1})
@@ -76,7 +76,7 @@ func TestUsageOutlastsAnOutageAndIsNotCountedTwice(t *testing.T) {
 		for range 1000 { // each load of a plugin has a recorder of its own
 			attempt(p.(*plugin).recorder.Plugin("p", "q"))
 		}
-		s.losesReply = false
+		s.losesReply.Store(false)
 		s.wantUsage(t, model.PluginUsage{Attempts: 1003, HandlerTime: 1003})
 	})
 }

@@ -82,25 +82,12 @@ func (g *program) decode(wasm []byte) error {
 	if err != nil {
 		return err
 	}
-	g.heapBytes = detachSmallFiles(files, len(wasm))
 	g.files, g.isGo = memfs.NewTree(files), isGoModule(wasm)
-	g.heapBytes += g.mapLargeSegments()
-	return nil
-}
-
-// detachSmallFiles copies files that are the lesser part of their module, which they would keep in memory. It returns the bytes that they keep.
-func detachSmallFiles(files []packed.Entry, moduleSize int) int64 {
-	size := 0
+	g.heapBytes = g.mapLargeSegments()
 	for _, file := range files {
-		size += len(file.Content)
+		g.heapBytes += int64(len(file.Content))
 	}
-	if size > moduleSize/2 {
-		return int64(moduleSize)
-	}
-	for i := range files {
-		files[i].Content = append([]byte{}, files[i].Content...)
-	}
-	return int64(size)
+	return nil
 }
 
 // findCodeBeforeRewriting spares a module with passive data the rewriter, which takes longer than the rest of its start, if its code is known. It

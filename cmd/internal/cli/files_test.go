@@ -71,6 +71,7 @@ func TestARaisedMemoryLimitHoldsForEveryCommand(t *testing.T) {
 
 	folder := filepath.Dir(writeFile(t, "plugin.yaml", "name: p\nlimits: {memory: 1GiB}\nmodule: "+module))
 	built := filepath.Join(folder, "built.wasm")
+	s.refused(2, []string{"plugin", "build", folder, "--out", filepath.Join(t.TempDir(), "missing", "p.wasm")}, "cannot be written")
 	s.must("plugin", "build", folder, "--out", built)
 	s.must("plugin", "inspect", built)
 	s.must("plugin", "test", built, "--cases", writeFile(t, "a.yaml", "cases: [{name: runs, steps: [{messages: [{body: x}]}]}]"))

@@ -89,6 +89,8 @@ var refusedLines = []struct{ line, want string }{
 	{"monitor --interval 1ms", "--interval"},
 	{"plugin build /does/not/exist --out x", "does not exist"},
 	{"plugin build .", "--out"},
+	{"plugin list --max 0", "--max must be at least 1"},
+	{"job list --max 0", "--max must be at least 1"},
 	{"plugin inspect /does/not/exist", "no such file"},
 	{"peek q -o yaml", "--output must be table or json"},
 }

@@ -7,13 +7,8 @@ import (
 	"parley/internal/server/remote"
 )
 
-type otherMethods = model.Deployments
-
-// deployments has the three methods that deploy.RestoreSources and WithoutReplacedSources call.
-type deployments struct {
-	otherMethods
-	cases *remote.UseCases
-}
+// deployments is a deploy.SourceStore that also works with --remote.
+type deployments struct{ cases *remote.UseCases }
 
 func (d deployments) Deployment(ctx context.Context, plugin string) (model.Deployment, error) {
 	return d.cases.Deployment(ctx, plugin)

@@ -75,7 +75,7 @@ func (g commands) list() *cobra.Command {
 		Use:   "list [QUEUE]",
 		Short: "List or search the jobs of one queue or all, newest first",
 		PreRunE: func(_ *cobra.Command, args []string) error {
-			return cmp.Or(cmdutil.Positive("max", limit), s.read(args))
+			return cmp.Or(cmdutil.Positive("--max", limit), s.read(args))
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			if repeat := g.Settings.CheckRepeats(cmd); repeat != nil {

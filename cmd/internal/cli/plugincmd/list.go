@@ -22,7 +22,7 @@ func (g commands) list() *cobra.Command {
 			if !cmd.Flags().Changed("max") {
 				return nil
 			}
-			return cmdutil.Positive("max", query.Limit)
+			return cmdutil.Positive("--max", query.Limit)
 		},
 		RunE: g.Conn.Anywhere(func(cmd *cobra.Command, c *cmdutil.Link, _ []string) error {
 			empty := "no plugins in namespace " + c.Opt.Namespace

@@ -145,5 +145,6 @@ func TestUsageIsExactThroughFaults(t *testing.T) {
 
 func TestTheUsageOfAThousandCustomersEqualsTheirHandlersCounts(t *testing.T) {
 	tier.Matrix(t)
+	tier.NoRace(t) // the test with fewer customers runs the same code
 	checkUsageThroughFaults(t, 1000, true)
 }

@@ -165,6 +165,7 @@ func (s *site) addArchive(label string) {
 
 func TestMarkupStaysTextAndViewingChangesNothing(t *testing.T) {
 	tier.Slow(t)
+	tier.NoRace(t) // one browser visits every page
 	t.Parallel()
 	s := withQueues(t)
 	shop := s.addShop(markup)

@@ -4,9 +4,12 @@ package compat
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,11 +27,20 @@ func (h *host) awaitWaiting() {
 	eventually(h.t, "the new host to say whom it waits for", func() bool { return strings.Contains(strings.ToLower(h.logged()), "wait") })
 }
 
-func statusOf(t *testing.T, address, path string) int {
-	response, err := http.Get("http://" + address + path)
+// answerOf returns the status and the body.
+func answerOf(t *testing.T, address, path string) string {
+	response, err := (&http.Client{Timeout: time.Minute}).Get("http://" + address + path)
 	check(t, err)
-	check(t, response.Body.Close())
-	return response.StatusCode
+	body, err := io.ReadAll(response.Body)
+	check(t, errors.Join(err, response.Body.Close()))
+	return fmt.Sprint(response.StatusCode, " ", string(body))
+}
+
+func wantAnswer(t *testing.T, address, path, pattern string) {
+	t.Helper()
+	if got := answerOf(t, address, path); !regexp.MustCompile(pattern).MatchString(got) {
+		t.Errorf("%s answers %s, want %s", path, got, pattern)
+	}
 }
 
 // TestAnUpgradeUnderLoad starts the new hosts first. Senders go on throughout, each with the build that accepts the namespace.
@@ -52,22 +64,23 @@ func TestAnUpgradeUnderLoad(t *testing.T) {
 			redistest.Eventually(t, "more sends", func() bool { return session.batches.Load()+plain.batches.Load() > sent+4 })
 		}
 
-		address := freeAddress(t)
-		newHosts := []*host{now.start(forwarding(t, last, fmt.Sprintf("http: %q", address))), now.start(config)}
+		probes, api := freeAddress(t), freeAddress(t)
+		newHosts := []*host{now.start(forwarding(t, last, fmt.Sprintf("http: %q, api: {listen: %q}", probes, api))), now.start(config)}
 		for _, h := range newHosts {
 			h.awaitWaiting()
 		}
 		for _, stop := range oldHosts {
 			awaitMoreSends()
-			if live, ready := statusOf(t, address, "/livez"), statusOf(t, address, "/readyz"); live != http.StatusOK || ready != http.StatusServiceUnavailable {
-				t.Errorf("beside an old host, /livez answers %d and /readyz %d", live, ready)
-			}
+			wantAnswer(t, probes, "/livez", "^200")
+			wantAnswer(t, probes, "/readyz", "^503 .*an earlier release")
+			wantAnswer(t, api, "/v1/queues", "^503 .*an earlier release")
 			stop()
 		}
 		for _, h := range newHosts {
 			h.awaitReady()
 			defer h.stop()
 		}
+		redistest.Eventually(t, "the API to ask for a token", func() bool { return strings.HasPrefix(answerOf(t, api, "/v1/queues"), "401") })
 		awaitMoreSends()
 		stopSending()
 		senders.Wait()

@@ -23,7 +23,7 @@ const noWebhooks = "this host serves no webhooks, because host.api.listen is not
 // recordStopTimeout bounds how long an unreachable Redis delays the API's shutdown.
 const recordStopTimeout = 2 * time.Second
 
-// listenAPI takes host.api.listen, if set, before anything is applied. Connections wait until Run.
+// listenAPI takes host.api.listen, if set, before anything is applied. Connections wait until Run, unless a migration has to wait.
 func (s *Server) listenAPI(context.Context) (err error) {
 	f := s.opt.Config
 	a := &f.Host.API

@@ -20,8 +20,14 @@ func (s *Server) migrate(ctx context.Context) error {
 		return err
 	}
 	err = migration.Await(ctx, func(users string) {
+		const reason = "this host waits for those of an earlier release to stop"
+		s.probes.WaitFor(reason)
+		if s.api != nil {
+			s.api.Reject(reason+", and has done nothing; send the request to one of them, or try again", s.log)
+		}
 		s.log.Warn("waiting for an earlier release to stop, in order to migrate the namespace; this host has passed its checks", slog.String("stop", users))
 	}, s.rehearseApply)
+	s.probes.WaitFor("")
 	if err == nil && plan != nil {
 		s.log.Info("the namespace is migrated; earlier releases can no longer open it")
 	}

@@ -53,6 +53,7 @@ type state struct {
 	mu       sync.Mutex // guards the fields below; held while Redis is asked, so that probes share an answer
 	met      [conditions]bool
 	draining bool
+	waitsFor string
 	ping     func(context.Context) error // nil: nobody to ask yet
 	asked    time.Time                   // when ping was called last
 	failure  error                       // what it returned then
@@ -64,6 +65,9 @@ func (s *state) missing(ctx context.Context) string {
 	defer s.mu.Unlock()
 	if s.draining {
 		return draining
+	}
+	if s.waitsFor != "" {
+		return s.waitsFor
 	}
 	var lacks []string
 	for c, met := range s.met {

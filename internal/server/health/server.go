@@ -78,6 +78,9 @@ func (s *Server) MeetConnected(ping func(context.Context) error) {
 	s.update(func() { s.met[Connected], s.ping = true, ping })
 }
 
+// WaitFor gives the one reason why the start cannot go on, until it is called with "".
+func (s *Server) WaitFor(reason string) { s.update(func() { s.waitsFor = reason }) }
+
 // Drain says that the host ends: it is not ready any more, and alive until it has.
 func (s *Server) Drain() { s.update(func() { s.draining = true }) }
 

@@ -10,8 +10,10 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"parley/broker"
 	"parley/internal/text/pemfile"
 )
 
@@ -20,9 +22,12 @@ type Listener struct {
 	listener net.Listener
 	server   *http.Server
 	secure   bool
+
+	accepting sync.Once
+	handler   atomic.Pointer[http.Handler]
 }
 
-// Listen takes addr. Connections wait until Serve. With certFile and keyFile, it speaks TLS.
+// Listen takes addr. Connections wait until Serve or Reject. With certFile and keyFile, it speaks TLS.
 func Listen(addr, certFile, keyFile string) (*Listener, error) {
 	l := &Listener{server: &http.Server{ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaderBytes}}
 	if certFile != "" {
@@ -53,8 +58,26 @@ func (l *Listener) URL() string {
 
 // Serve starts serving h in the background.
 func (l *Listener) Serve(h *Handler) {
-	l.server.Handler, l.server.ErrorLog = h, log.New(serverLog{h.options.Logger}, "", 0)
 	l.server.RegisterOnShutdown(h.Drain)
+	l.answerWith(h, h.options.Logger)
+}
+
+// Reject answers each request with 503 and the reason until Serve. It is for a long wait, in which senders must turn to another host.
+func (l *Listener) Reject(reason string, logger *slog.Logger) {
+	l.answerWith(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Retry-After", "1")
+		newProblem(http.StatusServiceUnavailable, broker.ErrUnreachable.Reason, reason).write(w)
+	}), logger)
+}
+
+func (l *Listener) answerWith(h http.Handler, logger *slog.Logger) {
+	l.handler.Store(&h)
+	l.accepting.Do(func() { l.accept(logger) })
+}
+
+func (l *Listener) accept(logger *slog.Logger) {
+	l.server.ErrorLog = log.New(serverLog{logger}, "", 0)
+	l.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*l.handler.Load()).ServeHTTP(w, r) })
 	go func() {
 		var err error
 		if l.secure {
@@ -63,7 +86,7 @@ func (l *Listener) Serve(h *Handler) {
 			err = l.server.Serve(l.listener)
 		}
 		if !errors.Is(err, http.ErrServerClosed) {
-			h.options.Logger.Error("the API stopped listening", slog.Any("error", err))
+			logger.Error("the API stopped listening", slog.Any("error", err))
 		}
 	}()
 }

@@ -147,12 +147,16 @@ func (c *call) fail(err error) {
 		c.askToReconnect(p)
 		return
 	}
+	p.write(c)
+}
+
+func (p *problem) write(w http.ResponseWriter) {
 	text, _ := json.Marshal(p) // it has only strings and numbers
 	text = append(text, '\n')
-	c.Header().Set("Content-Type", problemMediaType)
-	c.Header().Set("Content-Length", strconv.Itoa(len(text))) // so that the answer is complete once it is flushed
-	c.WriteHeader(p.Status)
-	_, _ = c.Write(text)
+	w.Header().Set("Content-Type", problemMediaType)
+	w.Header().Set("Content-Length", strconv.Itoa(len(text))) // so that the answer is complete once it is flushed
+	w.WriteHeader(p.Status)
+	_, _ = w.Write(text)
 }
 
 // ownErrors gives huma's validation errors the form of all others. Replacing huma.NewError instead would affect every user of huma in the process.

@@ -156,7 +156,7 @@ func (p Principal) CheckDeploy(plugin string) error {
 	if len(p.Plugins) == 0 || slices.ContainsFunc(p.Plugins, func(pattern string) bool { return matches(pattern, plugin) }) {
 		return nil
 	}
-	return broker.ErrForbidden.With("token %q may deploy only %s, not %q", p.Name, strings.Join(p.Plugins, ", "), plugin)
+	return broker.ErrForbidden.With("token %q may deploy only %s, not %q; use a token that includes that plugin", p.Name, strings.Join(p.Plugins, ", "), plugin)
 }
 
 // CheckRole returns broker.ErrForbidden unless the principal's role includes the permission. It suits lists, which InScope then filters.

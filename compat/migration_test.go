@@ -88,6 +88,7 @@ func TestOnlyHostsAndUpgradesMigrate(t *testing.T) {
 			now.wantExit(0, "format", line)
 			now.wantDump(before, line)
 		}
+		now.wantExit(0, "not counted before the migration", "upgrade-format --dry-run -f "+now.file("queues: [{name: jobs, jobs: {}, max_delivery_count: 3}]"))
 		now.export()
 		now.wantDump(before, "namespace export")
 		if answer := connect(now).call("send"); !strings.Contains(answer, "parley upgrade-format") {

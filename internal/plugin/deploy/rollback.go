@@ -49,8 +49,11 @@ func restoreSource(d model.Deployment, source model.DeployedVersion) model.Deplo
 
 // SourceStore is the part of model.Deployments that RestoreSources and WithoutReplacedSources need.
 type SourceStore interface {
+	// Deployment reads the record of a plugin.
 	Deployment(ctx context.Context, plugin string) (model.Deployment, error)
+	// StoreModule returns the module's digest.
 	StoreModule(ctx context.Context, code []byte) (string, error)
+	// ChangeDeployment replaces a record, unless it has changed since it was read.
 	ChangeDeployment(ctx context.Context, was, to model.Deployment) (model.Deployment, error)
 }
 

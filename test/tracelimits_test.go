@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
@@ -42,7 +43,7 @@ func TestOneSlowStatementAmongManyIsInEveryTrace(t *testing.T) {
 	}
 	s := x.start(fmt.Sprintf(`host: {api: {listen: "127.0.0.1:0"}}
 databases: [{name: shop, url: "file:%s"}]
-queues: [{name: in, jobs: {}}]`, fileWith(t, pg.URL)), server.Handler{Queue: "in", Database: "shop", Handler: parley.HandlerFunc(handle)})
+queues: [{name: in, jobs: {}}]`, fileWith(t, pg.URL)), server.Handler{Queue: "in", Database: "shop", Timeout: 10 * time.Minute, Handler: parley.HandlerFunc(handle)})
 	x.send("import", "", nil)
 	x.await("import", broker.JobCompleted, "")
 

@@ -85,7 +85,8 @@ export function replacePerformance(): void {
     performance: {
       now,
       get timeOrigin() {
-        origin ??= Date.now() - now();
+        // The uptime is read first, so that a pause between the readings cannot date the origin before the start.
+        origin ??= -now() + Date.now();
         return origin;
       },
     },

@@ -32,7 +32,18 @@ const starts = {
     let next = Date.now();
     return () => [next++, next++, next++].join(" ");
   },
-  "timeOrigin later": () => () => [performance.timeOrigin, performance.now()].map((n, i) => (i ? `uptime:${Math.floor(n / 1000)}` : n)).join(" "),
+  "timeOrigin later": () => () => {
+    // The pause is that of a busy machine, just after a reading of the wall clock.
+    const { now } = Date;
+    Date.now = () => {
+      const reading = now();
+      while (now() < reading + 10);
+      return reading;
+    };
+    const origin = performance.timeOrigin;
+    Date.now = now;
+    return `${origin} uptime:${Math.floor(performance.now() / 1000)}`;
+  },
 
   uuid: async () => constant((await import("uuid")).v4()),
   "uuid from a pool": async () => {

@@ -31,7 +31,8 @@ func (c *Checker) group(g Group) {
 		c.heldGroup(g, a)
 	case g.Lock.Parked:
 		if g.Pause || g.Ready {
-			if a.Other = RestsAllTheSame; g.Ready {
+			a.Other = RestsAllTheSame
+			if g.Ready {
 				a.Other = ReadyAllTheSame
 			}
 			c.Report(HeldUpAlone, a, false, true)

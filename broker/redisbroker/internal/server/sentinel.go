@@ -36,7 +36,8 @@ func unlead(ctx context.Context, t *target, err error) error {
 	for _, addr := range t.Addrs {
 		master, why := askSentinel(ctx, t, addr)
 		if why == "" {
-			if why = whoAnswers(ctx, master, t.TLSConfig); why == "" && errors.As(err, new(redis.Error)) {
+			why = whoAnswers(ctx, master, t.TLSConfig)
+			if why == "" && errors.As(err, new(redis.Error)) {
 				return nil
 			}
 			why = cmp.Or(why, "does not answer: is it running, and reachable from this machine?")

@@ -141,7 +141,8 @@ func (rc *Receiver) settleTokens(ctx context.Context, serverName, prefix, queue 
 	}
 	out := make([]model.SettleResult, len(many))
 	for i := range many {
-		if out[i] = settleResult(&many[i].Settlement, codes[i]); out[i].Consequence == model.Lost {
+		out[i] = settleResult(&many[i].Settlement, codes[i])
+		if out[i].Consequence == model.Lost {
 			out[i].Err = broker.ErrLockLost.With(catalog.LostToken, many[i].Token)
 		}
 		out[i].JobCancelled = codes[i] == "cancelled"

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"parley/internal/system/sleep"
 )
 
 // Items are taken in groups, because with a low sampling ratio each would otherwise wake two goroutines.
@@ -39,13 +41,6 @@ func newBacklog[T any](limit int, drop func(T)) *backlog[T] {
 	return &backlog[T]{limit: limit, drop: drop, begun: make(chan struct{}, 1), enough: make(chan struct{}, 1)}
 }
 
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 func (b *backlog[T]) add(item T, r rank, bytes int) {
 	b.mu.Lock()
 	if b.isClosed {
@@ -61,8 +56,9 @@ func (b *backlog[T]) add(item T, r rank, bytes int) {
 	}
 	isEnough := b.count >= min(gatherMost, b.limit/4) || b.bytes > maxBacklogBytes/16 || r == rankMarker
 	b.mu.Unlock()
-	if notify(b.begun); isEnough {
-		notify(b.enough)
+	sleep.Wake(b.begun)
+	if isEnough {
+		sleep.Wake(b.enough)
 	}
 	for _, item := range dropped {
 		b.drop(item)
@@ -136,6 +132,6 @@ func (b *backlog[T]) close() {
 	b.mu.Lock()
 	b.isClosed = true
 	b.mu.Unlock()
-	notify(b.begun)
-	notify(b.enough)
+	sleep.Wake(b.begun)
+	sleep.Wake(b.enough)
 }

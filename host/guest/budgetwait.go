@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"parley/internal/system/sleep"
 	"parley/internal/workflow"
 )
 
@@ -44,12 +45,12 @@ func (b *Budget) signal() {
 // wakeNext is signal for a caller that holds mu.
 func (b *Budget) wakeNext() {
 	for _, w := range b.growing {
-		notify(w.wake)
+		sleep.Wake(w.wake)
 	}
 	if len(b.firsts) > 0 {
-		notify(b.firsts[0].wake)
+		sleep.Wake(b.firsts[0].wake)
 	}
-	notify(b.freed)
+	sleep.Wake(b.freed)
 }
 
 func (b *Budget) beginWait(w *memoryWaiter) {

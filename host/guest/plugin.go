@@ -9,6 +9,7 @@ import (
 	"parley/host"
 	"parley/internal/model"
 	"parley/internal/runner/outbound"
+	"parley/internal/system/sleep"
 	"parley/internal/workflow"
 )
 
@@ -132,7 +133,7 @@ func (p *Plugin) putBack(in *instance, reusable bool) (lost bool) {
 	case p.pool.passToWaiter(in):
 	default:
 		p.pool.put(in)
-		notify(p.idled)
+		sleep.Wake(p.idled)
 	}
 	return false
 }
@@ -174,15 +175,7 @@ func (p *Plugin) keeps(in *instance) bool {
 // leave ends a Run. The last one of a closing plugin tells Close.
 func (p *Plugin) leave() {
 	if p.running.Add(-1) == 0 && p.closing.Load() {
-		notify(p.finished)
-	}
-}
-
-// notify sends on a channel with a capacity of 1, unless it is full.
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		sleep.Wake(p.finished)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"parley/internal/config"
 	"parley/internal/config/hostsettings"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -47,10 +48,7 @@ func (m *deployMemory) noteChange(plugin string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.changed[plugin] = true
-	select {
-	case m.ready <- struct{}{}:
-	default:
-	}
+	sleep.Wake(m.ready)
 }
 
 // see compares a plugin's deployment with the last one. A loss ends when somebody has changed what was lost.

@@ -17,6 +17,7 @@ import (
 	"parley/internal/plugin/deploy"
 	"parley/internal/plugin/templates"
 	"parley/internal/runner/postgres"
+	"parley/internal/system/sleep"
 	"parley/internal/text/english"
 )
 
@@ -78,10 +79,7 @@ func (s *Server) reloadTemplates(ctx context.Context) error {
 	}
 	s.serveTemplates(set)
 	s.updateSettings(ctx, func(r *hostsettings.Report) { r.Templates = s.describeTemplates() })
-	select {
-	case s.resealNow <- struct{}{}:
-	default:
-	}
+	sleep.Wake(s.resealNow)
 	return nil
 }
 

@@ -142,10 +142,7 @@ func (r *Recorder) enqueue(p *plugin) {
 	r.mu.Lock()
 	r.queued = append(r.queued, p)
 	r.mu.Unlock()
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	sleep.Wake(r.wake)
 }
 
 func (r *Recorder) run(ctx context.Context) {

@@ -55,10 +55,7 @@ func (w *Writer) Append(chunk []byte) {
 	defer w.mu.Unlock()
 	chunk = chunk[:min(len(chunk), model.MaxJobOutput+1-w.accepted)]
 	w.pending, w.accepted = append(w.pending, chunk...), w.accepted+len(chunk)
-	select {
-	case w.written <- struct{}{}:
-	default:
-	}
+	sleep.Wake(w.written)
 }
 
 // Close waits until all is stored. The last append has the flags of last. If ctx ends first, Close may be called again.

@@ -89,8 +89,10 @@ func nameOf(e *model.Effect) string {
 		return endError
 	case e.Kind == model.EffectTimer && e.Cron != "":
 		return timerCron
+	case functions[e.Kind] != "":
+		return functions[e.Kind]
 	}
-	return cmp.Or(functions[e.Kind], fmt.Sprintf("effect %d", e.Kind))
+	return fmt.Sprintf("effect %d", e.Kind)
 }
 
 // about returns the name that distinguishes e from other effects of its function: a queue, service, conversation or

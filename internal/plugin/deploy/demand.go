@@ -18,6 +18,7 @@ import (
 	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
 	"parley/internal/plugin/templates"
+	"parley/internal/system/sleep"
 )
 
 // A lost wake-up is found by polling. The rate is fixed, so that idle plugins cost no more when there are many.
@@ -46,7 +47,7 @@ type servedTemplates struct {
 func (mgr *Manager) ServeTemplates(h *templates.Host, set templates.Set) {
 	mgr.demand.served.Store(&servedTemplates{h, set})
 	mgr.demand.suspects.add("")
-	notify(mgr.changes.ready) // so that those of a changed template are unloaded at once
+	sleep.Wake(mgr.changes.ready) // so that those of a changed template are unloaded at once
 }
 
 // templateFor returns the template that this host has for a plugin's name, or nil.

@@ -12,6 +12,7 @@ import (
 	"parley/broker"
 	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -36,15 +37,7 @@ func (n *changeSet) add(plugin string) {
 	n.mu.Lock()
 	n.plugins[plugin] = true
 	n.mu.Unlock()
-	notify(n.ready)
-}
-
-// notify wakes the reader of a channel that has a capacity of 1.
-func notify(ready chan<- struct{}) {
-	select {
-	case ready <- struct{}{}:
-	default:
-	}
+	sleep.Wake(n.ready)
 }
 
 // take returns the marked plugins and clears the set.
@@ -210,7 +203,7 @@ func (mgr *Manager) followOne(ctx context.Context, v *pluginState, d model.Deplo
 	v.pinned.forgetDropped(v.deployment.Load(), &d)
 	mgr.deliver(ctx, v, d)
 	if v.trial != nil {
-		notify(v.trial.updated)
+		sleep.Wake(v.trial.updated)
 	}
 	if v.runner != nil && v.runner.Digest() == d.Digest { // it may have run as the source before it was deployed
 		err = cmp.Or(err, mgr.recordStart(ctx, v, d.Digest))

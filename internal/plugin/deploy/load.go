@@ -12,6 +12,7 @@ import (
 	"parley/host/guest"
 	"parley/internal/model"
 	"parley/internal/plugin/deploy/internal/life"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -63,7 +64,7 @@ func (mgr *Manager) beginLoad(ctx context.Context, v *pluginState) {
 		load.took = time.Since(began)
 		end()
 		mgr.changes.add(v.name)
-		notify(mgr.loadEnded)
+		sleep.Wake(mgr.loadEnded)
 	}()
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"parley/host"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/workflow"
 )
 
@@ -235,12 +236,7 @@ func (c *Canary) judge(u *model.Unit) {
 	c.raiseAlarm()
 }
 
-func (c *Canary) raiseAlarm() {
-	select {
-	case c.alarm <- struct{}{}:
-	default:
-	}
-}
+func (c *Canary) raiseAlarm() { sleep.Wake(c.alarm) }
 
 // wentBack reports whether the groups of a partition have fallen back to the current version for good.
 func (c *Canary) wentBack(part uint16) bool { return c.back[part/64].Load()&(1<<(part%64)) != 0 }

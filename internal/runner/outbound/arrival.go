@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // wholeBodyTime is how long a response is withheld from a streaming handler, in case it completes. Most end sooner: they wake it only once,
@@ -36,18 +37,11 @@ type arrival struct {
 	rejectedSize int    // the Content-Length that was above the limit
 }
 
-func notify(changed chan<- struct{}) {
-	select {
-	case changed <- struct{}{}:
-	default:
-	}
-}
-
 func (a *arrival) update(change func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if change(); a.visible {
-		notify(a.changed)
+		sleep.Wake(a.changed)
 	}
 }
 
@@ -66,7 +60,7 @@ func (a *arrival) tell(change func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	change()
-	notify(a.progress)
+	sleep.Wake(a.progress)
 }
 
 // awaitHandler calls ready under the lock until it returns true, or ctx ends.

@@ -19,6 +19,7 @@ import (
 	"parley/broker"
 	"parley/host"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 	"parley/internal/text/limittext"
 )
 
@@ -228,7 +229,7 @@ func (s *Session) perform(ctx context.Context, c *Call, perform model.HTTPTransp
 		c.span.ErrorType = errorType(c.err)
 	}
 	close(c.done)
-	notify(s.finished)
+	sleep.Wake(s.finished)
 }
 
 // Call returns the call of that number, or nil if there is none or it is closed.

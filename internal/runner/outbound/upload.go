@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -114,8 +115,8 @@ func (u *upload) gotInterimResponse(status int, _ textproto.MIMEHeader) error {
 // proceed ends the wait for 100 Continue.
 func (u *upload) proceed() {
 	if u.expecting.Swap(false) {
-		notify(u.drained)
-		notify(u.filled)
+		sleep.Wake(u.drained)
+		sleep.Wake(u.filled)
 	}
 }
 
@@ -125,7 +126,7 @@ func (u *upload) write(data []byte) int {
 	n := min(len(data), uploadWindow-u.window.Len())
 	u.window.Write(data[:n])
 	u.written, u.ended, u.blocked = u.written+int64(n), len(data) == 0, n == 0
-	notify(u.filled)
+	sleep.Wake(u.filled)
 	return n
 }
 
@@ -143,7 +144,7 @@ func (r uploadReader) Read(p []byte) (int, error) {
 		ended, hasRoom := r.ended, r.window.Len() <= uploadWindow/2
 		r.mu.Unlock()
 		if n > 0 && hasRoom {
-			notify(r.drained)
+			sleep.Wake(r.drained)
 		}
 		if err == nil || ended {
 			return n, err

@@ -14,6 +14,7 @@ import (
 	"parley/host"
 	"parley/internal/model"
 	"parley/internal/model/fence"
+	"parley/internal/system/sleep"
 )
 
 // Defaults of Options.
@@ -151,12 +152,7 @@ func (d *Database) fillReceipt(ctx context.Context, r *model.DatabaseReceipt, qu
 }
 
 // hurrySweep asks for a sweep soon, because a receipt is known or likely to be waiting.
-func (d *Database) hurrySweep() {
-	select {
-	case d.hurry <- struct{}{}:
-	default:
-	}
-}
+func (d *Database) hurrySweep() { sleep.Wake(d.hurry) }
 
 // callTimeout bounds each step of maintenance, so that a silent server cannot stop it for good.
 const callTimeout = 30 * time.Second

@@ -1,4 +1,4 @@
-// Package sleep waits for a time, unless a context ends first.
+// Package sleep waits for a time, and wakes a goroutine that waits on a channel.
 package sleep
 
 import (
@@ -13,4 +13,12 @@ func For(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil
+}
+
+// Wake wakes the receiver of a channel with capacity 1. It never blocks: several calls before the receive count as one.
+func Wake(receiver chan<- struct{}) {
+	select {
+	case receiver <- struct{}{}:
+	default:
+	}
 }

@@ -27,7 +27,7 @@ var layers = append([]layer{
 	{"internal/hidden/inclient", []string{"broker/redisbroker", "internal/hidden", "internal/system/buildinfo", "internal/workflow"}, "it links no more than the client"},
 	{"internal/hidden/inadmin", uses(hostParts()), "it has the arguments of use cases that users cannot call"},
 	{"internal/diagnose/observe", []string{"broker", "internal/hidden", "internal/workflow"}, "the client and tracing share it, and neither links the other"},
-	{"internal/system/sleep", nil, "it only waits"},
+	{"internal/system/sleep", nil, "it only waits and wakes"},
 	{"internal/text/usertext", nil, "it only reads text"},
 	{"internal/model/cronspec", []string{"broker"}, "a pure rule of the broker in a package of its own"},
 	{"internal/model/filter", []string{"broker", "internal/text/english", "internal/text/timestamp"}, "a pure rule of the broker in a package of its own"},

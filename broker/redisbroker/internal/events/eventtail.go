@@ -9,7 +9,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"parley/broker"
-	"parley/broker/redisbroker/internal/wake"
 	"parley/internal/system/sleep"
 )
 
@@ -106,7 +105,7 @@ func (es *Events) mastersTime(ctx context.Context) (first, last uint64, err erro
 // server is unreachable.
 func (es *Events) follow(ctx context.Context, q broker.EventQuery, after place, yield func(broker.Event) bool) error {
 	news := make(chan struct{}, 1)
-	defer es.hub.ListenNews(func() { wake.Signal(news) })()
+	defer es.hub.ListenNews(func() { sleep.Wake(news) })()
 	said := false
 	for {
 		begun := time.Now()

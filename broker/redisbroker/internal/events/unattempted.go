@@ -17,7 +17,7 @@ import (
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
 	"parley/broker/redisbroker/internal/server"
-	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/system/sleep"
 )
 
 // Scripts note each dead letter that no attempt has made in the queue's list unattempted (lazy/unattempted.lua). Those are no events, since
@@ -44,7 +44,7 @@ func (es *Events) ExportUnattempted(ctx context.Context, export Exporter) {
 		mu.Lock()
 		defer mu.Unlock()
 		noted[prefix] = true
-		wake.Signal(changed)
+		sleep.Wake(changed)
 	})()
 	pending := map[string]bool{}
 	var retry <-chan time.Time

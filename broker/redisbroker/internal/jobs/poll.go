@@ -8,7 +8,7 @@ import (
 
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/record"
-	"parley/broker/redisbroker/internal/wake"
+	"parley/internal/system/sleep"
 )
 
 const (
@@ -99,7 +99,7 @@ func (p *poller) pollSome(prefix string, watches []*watch) int {
 	for i, stamp := range stamps {
 		if w := watches[i]; stamp == "" || stamp != w.stamp {
 			w.stamp = stamp
-			wake.Signal(w.stale)
+			sleep.Wake(w.stale)
 		}
 	}
 	return len(stamps)

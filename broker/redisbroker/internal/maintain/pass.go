@@ -13,6 +13,7 @@ import (
 	"parley/broker/redisbroker/internal/transmit"
 	"parley/broker/redisbroker/internal/wake"
 	"parley/internal/model"
+	"parley/internal/system/sleep"
 )
 
 // Maintainer runs a namespace's maintenance: due messages and timers, transmissions, dead readers and lost queues.
@@ -113,7 +114,7 @@ func (k *agenda) forgetDues() {
 	k.stir()
 }
 
-func (k *agenda) stir() { wake.Signal(k.changed) }
+func (k *agenda) stir() { sleep.Wake(k.changed) }
 
 // node returns the node of that name; k.mu is held.
 func (k *agenda) node(name string) *nodeAgenda {

@@ -15,6 +15,7 @@ import (
 	"parley/broker/redisbroker/internal/server"
 	"parley/internal/model"
 	"parley/internal/model/origin"
+	"parley/internal/system/sleep"
 )
 
 // sender batches one client's sends to one queue: while a call is in flight, later sends accumulate and go out together (group
@@ -116,10 +117,7 @@ func (s *sender) submit(job *sendJob) {
 		s.senders.sends.Go(s.serve)
 		return
 	}
-	select {
-	case s.more <- struct{}{}:
-	default:
-	}
+	sleep.Wake(s.more)
 }
 
 // await waits for the job, no longer than ctx.

@@ -12,6 +12,7 @@ import (
 
 	"parley/broker"
 	"parley/broker/redisbroker/internal/record"
+	"parley/internal/system/sleep"
 )
 
 // Needs lists the ACL names of the commands that the scripts and the client call, each followed by sample arguments where key or
@@ -255,9 +256,6 @@ func (s *Server) checkLogin(ctx context.Context) error {
 // NoticeDenial notifies WatchRights if err is a permission denial.
 func (s *Server) NoticeDenial(err error) {
 	if isDenial(err) {
-		select {
-		case s.denied <- struct{}{}:
-		default: // a notification is already pending
-		}
+		sleep.Wake(s.denied)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"parley/broker/redisbroker/internal/conn"
 	"parley/broker/redisbroker/internal/server"
+	"parley/internal/system/sleep"
 )
 
 // Hub is a Broker's single pub/sub subscription, for the wake-ups, due times and event notifications of all queues of the
@@ -273,19 +274,11 @@ func (h *Hub) tell(prefix string) {
 	defer h.mu.Unlock()
 	for ch, p := range h.chans {
 		if prefix == "" || p == prefix {
-			Signal(ch)
+			sleep.Wake(ch)
 		}
 	}
 	for _, f := range h.wakes {
 		f(prefix)
-	}
-}
-
-// Signal wakes the receiver of a channel with capacity 1, unless a signal is pending already. It never blocks.
-func Signal(ch chan<- struct{}) {
-	select {
-	case ch <- struct{}{}:
-	default:
 	}
 }
 

@@ -3,6 +3,8 @@ package wake
 import (
 	"slices"
 	"strings"
+
+	"parley/internal/system/sleep"
 )
 
 type jobName struct{ prefix, number string }
@@ -44,6 +46,6 @@ func (h *Hub) tellAllJobs() {
 
 func signalAll(waiters []chan struct{}) {
 	for _, ch := range waiters {
-		Signal(ch)
+		sleep.Wake(ch)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"parley/internal/system/sleep"
 )
 
 const rollCallTime = time.Minute
@@ -30,7 +32,7 @@ func (h *Hub) RollCall(ctx context.Context, name string) (heard func() []string)
 			peers[peer] = true
 		}
 		if verb == "ask" {
-			Signal(mustAnswer)
+			sleep.Wake(mustAnswer)
 		}
 	})
 	go func() {

@@ -12,7 +12,7 @@
 #   ENV XDG_CACHE_HOME=/app/cache
 #   RUN ["/parley", "build", "-f", "/app/parley.yaml", "--cache", "/app/cache/parley"]
 #   CMD ["serve", "-f", "/app/parley.yaml", "--log-format", "json"]
-FROM golang:1.27.5 AS build
+FROM golang:1.27 AS build
 # Go's own zone rules are as old as its release, and the base image's may be too.
 RUN apt-get update && apt-get install -y tzdata tzdata-legacy
 WORKDIR /src

@@ -40,6 +40,7 @@ type jobModel struct {
 	step     int
 	jobs     []*modelJob // oldest first
 	effects  int         // sends of committed attempts
+	rejected int         // their starts that a cancelled job kept from its id: transfer dead letters
 	seen     map[string]int
 }
 
@@ -88,6 +89,13 @@ func (m *jobModel) start(out broker.Outgoing) (job *modelJob, duplicate bool) {
 	}
 	job.body, job.tenant, job.due = string(out.Body), out.Properties[tenantKey], due
 	return job, false
+}
+
+// startFromHandler keeps a start that would be dropped in favour of a job that will not do its work.
+func (m *jobModel) startFromHandler(out broker.Outgoing) {
+	if job, duplicate := m.start(out); duplicate && job.cancelling {
+		m.rejected++
+	}
 }
 
 func (m *jobModel) end(job *modelJob, status broker.JobStatus) {

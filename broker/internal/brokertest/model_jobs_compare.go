@@ -50,6 +50,7 @@ func (r *jobRun) compare() {
 	r.equal("jobs listed as "+string(status), len(r.list(status, 3)), counts[status])
 	r.compareCurrent(oneOf(r, jobIDs...))
 	r.equal("scheduled messages and dead letters", []int64{got.Scheduled, got.DeadLetter}, []int{int(counts[broker.JobScheduled]), len(r.m.withStatus(broker.JobFailed))})
+	r.equal("transfer dead letters", got.TransferDeadLetter, r.m.rejected)
 	r.equal("sends of committed attempts", r.env.queue(effectQueue).Counts.Total, r.m.effects)
 	report, err := r.h.Broker.Audit(r.ctx, jobQueue)
 	r.equal("audit", []any{report.Differences, err}, "[[] <nil>]")

@@ -124,6 +124,8 @@ func (r *jobRun) finish() {
 	}
 	r.do(func() { r.advance(r.m.settings.Jobs.Retention + evictionSlack) })
 	r.equal("jobs after the retention", len(r.m.jobs), 0)
+	_, err := r.h.Broker.Purge(r.ctx, broker.FormatTransferDeadLetterPath(jobQueue)) // compare has counted them
+	r.base.must(err)
 	r.empty()
 }
 

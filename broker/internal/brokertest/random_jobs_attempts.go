@@ -142,7 +142,7 @@ func (r *jobRun) settle(job *modelJob, verdict model.Verdict) {
 		job.result, job.committed = value, r.inbox
 		r.m.effects++
 		if r.m.end(job, broker.JobCompleted); next.MessageID != "" {
-			r.m.start(next)
+			r.m.startFromHandler(next)
 		}
 	case verdict == model.VerdictRollback:
 		r.m.fail(job, r.m.settings.Retry.Initial)

@@ -72,6 +72,15 @@ func costlyBodies(size int) map[string][]string {
 	}
 }
 
+// largestRejection allows only the console to repeat a request: it gives back what the user has typed, in which " becomes &#34;.
+func largestRejection(req *http.Request) int64 {
+	const explanation = 16 << 10
+	if req.URL.Path == "/queue/send" {
+		return explanation + 5*req.ContentLength
+	}
+	return explanation
+}
+
 // send makes 64 requests at once, and returns how many got each status.
 func send(t *testing.T, h *apitest.Host, line string, bodies []string, headers ...string) map[int]int {
 	client := &http.Client{Transport: &http.Transport{ExpectContinueTimeout: time.Minute}}
@@ -89,7 +98,7 @@ func send(t *testing.T, h *apitest.Host, line string, bodies []string, headers .
 			status := 0 // a rejection closes the connection, which the client may notice first if it is still writing
 			if resp, err := client.Do(req); err == nil {
 				n, _ := io.Copy(io.Discard, resp.Body)
-				if status = resp.StatusCode; status == 500 || status >= 400 && n > 16<<10 {
+				if status = resp.StatusCode; status == 500 || status >= 400 && n > largestRejection(req) {
 					t.Errorf("%s with %.40s: got %d with %d bytes", line, body, status, n)
 				}
 				_ = resp.Body.Close()
@@ -176,5 +185,6 @@ webhooks: [{name: hook, provider: hmac, secret: "env:SECRET", queue: q}]`)
 	must(t, err)
 	must(t, login.Body.Close())
 	session, _, _ := strings.Cut(login.Header.Get("Set-Cookie"), ";")
-	round("POST /queue/send", []string{"properties=" + strings.Repeat("%0A", 5<<20/3-10), strings.Repeat("a&", 5<<19)}, form, "Cookie: "+session)
+	forms := []string{"properties=" + strings.Repeat("%0A", 5<<20/3-10), "body=" + strings.Repeat(`"`, 5<<20-10), strings.Repeat("a&", 5<<19)}
+	round("POST /queue/send", forms, form, "Cookie: "+session)
 }

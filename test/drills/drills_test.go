@@ -457,7 +457,7 @@ plugins: [{name: web, queue: news/Subscriptions/web, PUSH}]`,
 		s.apiStatus.Store(http.StatusAccepted)
 		s.order(3, "shipped")
 	},
-	says:   `attempts failed.*the API answered 202`,
+	says:   `messages failed.*the API answered 202`,
 	alerts: []string{"ParleyWorkflowStepsFail"},
 	repair: repairAPI,
 }, {

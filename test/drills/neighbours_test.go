@@ -35,7 +35,7 @@ var culprits = map[string]string{
 	"hangs":  `plugin (t-)?hangs: it does not start`,
 }
 
-const failing = `\d+ (of \d+ attempts failed|new dead letter)[^:]*(reason: [^:]*)?latest error: `
+const failing = `\d+ (of \d+ messages? failed|new dead letter)[^:]*(reason: [^:]*)?latest error: `
 
 // neighbourhood is one host with the careless plugins and one named good, on a small Redis.
 type neighbourhood struct {

@@ -156,6 +156,7 @@ func (n *neighbourhood) free(plugin string) {
 		n.withRedis(h.remedy)
 	}
 	var left int64
+	var rejection error
 	if !n.await(noticeTimeout, pageInterval, func() bool {
 		all, err := n.broker.QueueMemory(n.Context())
 		n.ok(err)
@@ -164,9 +165,9 @@ func (n *neighbourhood) free(plugin string) {
 		if left > 500_000 {
 			return false
 		}
-		_, err = n.broker.Send(n.Context(), plugin, broker.Outgoing{Body: []byte("{}")})
-		return err == nil
+		_, rejection = n.broker.Send(n.Context(), plugin, broker.Outgoing{Body: []byte("{}")})
+		return rejection == nil
 	}) {
-		n.Errorf("REMEDY: after parley %s, %s has %d bytes or takes no sends", h.remedy, h.fills, left)
+		n.Errorf("REMEDY: after parley %s, %s has %d bytes or takes no sends: %v\n%s", h.remedy, h.fills, left, rejection, n.withRedis("queue memory"))
 	}
 }

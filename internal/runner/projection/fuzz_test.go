@@ -47,7 +47,7 @@ func FuzzAppend(f *testing.F) {
 
 // FuzzOffset: what stands before the offset may still become JSON, and with the byte there it cannot any more.
 func FuzzOffset(f *testing.F) {
-	for _, document := range []string{"", " ", "{}", "{} x", `{"a":1,}`, `"\x"`, `"a`, "01", "tru", "trux", "\xff", `{"a":"` + "\n", strings.Repeat("[", 10001)} {
+	for _, document := range []string{"", " ", "{}", "{} x", `{"a":1,}`, `"\x"`, `"a`, "01", "tru", "trux", "\xff", "Ê", `"\u1xyz"`, `{"a":"` + "\n", strings.Repeat("[", 10001)} {
 		f.Add([]byte(document))
 	}
 	f.Fuzz(func(t *testing.T, document []byte) {

@@ -91,6 +91,9 @@ func TestOffset(t *testing.T) {
 		{`{"a":[1x`, 7},
 		{"tru", 3},
 		{"trx", 2},
+		{"Ê", 0},
+		{`{“a”:1}`, 1},
+		{`"C:\users"`, 5},
 		{"[1e", 3},
 		{`"\`, 2},
 		{`{"a":1} `, 8}, // nothing is wrong

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
+	"unicode/utf8"
 )
 
 // MaxDepth is how deep elements, arrays and objects may nest.
@@ -36,10 +37,11 @@ func JSON(body []byte) error {
 	if !errors.As(err, &syntax) {
 		return errorAt(formatJSON, body, 0, "%s", err)
 	}
-	// The offset is that of the byte after the offending one, or the end.
+	// The offset is that of the byte after the offending character, or the end.
 	offset := int(syntax.Offset)
 	if offset > 0 && offset <= len(body) && !strings.HasPrefix(syntax.Error(), "unexpected end") {
-		offset--
+		_, size := utf8.DecodeLastRune(body[:offset])
+		offset -= size
 	}
 	return errorAt(formatJSON, body, offset, "%s", syntax)
 }

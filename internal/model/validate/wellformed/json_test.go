@@ -24,6 +24,7 @@ func TestJSONRefuses(t *testing.T) {
 		{"white space only", " \n", "line 2, column 1", "unexpected end"},
 		{"a comma too many", "{\n\"a\": 1,}", "line 2, column 8", "invalid character '}'"},
 		{"single quotes", `{'a': 1}`, "line 1, column 2", "invalid character"},
+		{"typographic quotes", `{“a”: 1}`, "line 1, column 2", "invalid character"},
 		{"two values", `1 2`, "line 1, column 3", "after top-level value"},
 		{"a comment", `{} // x`, "line 1, column 4", "after top-level value"},
 		{"NaN", `NaN`, "line 1, column 1", "invalid character 'N'"},

@@ -18,7 +18,7 @@ import (
 
 // A scan loads Redis, so each pause is at least a multiple of the last scan's duration.
 const (
-	pauseBeforeAny  = 2   // while attempts wait for it
+	pauseBeforeAny  = 2   // while attempts wait for it, or after someone has made room
 	pauseBeforePoll = 20  // of the watcher
 	pauseBeforeIdle = 200 // when nothing suggests that a plugin is over its share
 
@@ -81,7 +81,7 @@ func (c *checker) nodes(ctx context.Context) (map[string]model.ServerMemory, err
 func (c *checker) checkCrowded(ctx context.Context, r *round, nodes map[string]model.ServerMemory, step int64) (failed error) {
 	isWatcher := r.isPoll && c.becomeWatcher(ctx)
 	if c.countAndDecide(r, nodes, step, isWatcher) {
-		nodes, failed = c.measure(ctx)
+		nodes, failed = c.measure(ctx, nodes)
 	} else if !isWatcher { // its survey may be from before an operator made room
 		return nil
 	}
@@ -115,8 +115,12 @@ func (c *checker) countAndDecide(r *round, nodes map[string]model.ServerMemory, 
 		return mayMeasure
 	}
 	age := time.Since(s.at)
+	pollPause := pauseBeforePoll * s.took
+	if s.hasShrunk(nodes) { // a scan beside a purge takes as long as the purge, and finds what is gone by its end
+		pollPause = pauseBeforeAny * s.took
+	}
 	isNeeded := mayMeasure && age >= max(comparableFor, pauseBeforeIdle*s.took) ||
-		isWatcher && age >= max(pollEvery, pauseBeforePoll*s.took) && s.mayHaveChanged(nodes)
+		isWatcher && age >= max(pollEvery, pollPause) && s.mayHaveChanged(nodes)
 	s.added += r.total
 	for plugin, bytes := range r.added {
 		if s.plugins[plugin] == nil { // it is new
@@ -129,7 +133,7 @@ func (c *checker) countAndDecide(r *round, nodes map[string]model.ServerMemory, 
 }
 
 // measure makes a new survey, and returns the nodes as they are after it.
-func (c *checker) measure(ctx context.Context) (map[string]model.ServerMemory, error) {
+func (c *checker) measure(ctx context.Context, before map[string]model.ServerMemory) (map[string]model.ServerMemory, error) {
 	if c.last != nil {
 		sleep.For(ctx, time.Until(c.last.at.Add(pauseBeforeAny*c.last.took)))
 	}
@@ -138,6 +142,7 @@ func (c *checker) measure(ctx context.Context) (map[string]model.ServerMemory, e
 	nodes, err := c.nodes(ctx)
 	if len(queues) > 0 {
 		c.last = newSurvey(began, nodes, queues, c.dir.Now(), c.last)
+		c.last.nodesBefore = before
 	}
 	return nodes, cmp.Or(unmeasured, err)
 }

@@ -13,6 +13,7 @@ const (
 	roomFactor     = 4  // a plugin may have so many times the room
 	roomEndsAt     = 90 // percent of maxmemory; hosts evict finished jobs above it
 	reserveDivisor = 8  // beyond that, a plugin may have this part of what is really free
+	shrunkBy       = 5  // percent of maxmemory: less is the usual coming and going
 
 	// countFactor is how far what a host has counted may fall short, since other hosts run the plugin too.
 	countFactor = 4
@@ -42,6 +43,8 @@ type survey struct {
 	plugins   map[string]*holding
 	stopped   int64 // plugins
 	added     int64 // by all plugins since, as this host has counted
+
+	nodesBefore map[string]model.ServerMemory // as they were when the scan began
 }
 
 // holding is what one plugin has in Redis: its own queue, and its messages in others.
@@ -138,6 +141,16 @@ func (s *survey) mayHaveChanged(nodes map[string]model.ServerMemory) bool {
 	}
 	for _, h := range s.plugins {
 		if h.mark != inspect.Unmarked || growth >= leastStep && len(s.overOn(nodes, h, growth, 0)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// hasShrunk reports whether a node has much less than during the scan.
+func (s *survey) hasShrunk(nodes map[string]model.ServerMemory) bool {
+	for address, node := range nodes {
+		if node.Limit > 0 && max(s.nodesBefore[address].Used, s.used[address])-node.Used >= node.Limit/100*shrunkBy {
 			return true
 		}
 	}

@@ -220,6 +220,53 @@ func TestACallThatOnlyTheOldMasterHasIsRepeatedOnTheNewOne(t *testing.T) {
 	}
 }
 
+// A handler may have run it on the old master.
+func TestASendThatOnlyTheOldMasterTookIsNotReportedAsRejected(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		hasOldMasterRoom, isReplyLost bool
+		want                          broker.ErrorKind
+	}{
+		"the old master takes it":        {true, false, broker.ErrorOutcomeUnknown},
+		"the old master's reply is lost": {true, true, broker.ErrorOutcomeUnknown},
+		"both reject it":                 {false, false, broker.ErrorQuota},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			master := redistest.Start(t)
+			replica := master.StartReplica(t)
+			front := redistest.NewFront(t, master.Addr())
+			b := realTime(t, front.URL()).b
+			small := broker.DefaultQueue("work", false)
+			small.MaxSize, small.MaxMessageSize = 1500, 1500
+			applyDefinitions(t, b, broker.Definitions{Queues: []broker.QueueSettings{small}})
+			awaitReplicaCounted(t, b)
+			send := func() error {
+				_, err := b.Send(t.Context(), "work", broker.Outgoing{Body: make([]byte, 1000)})
+				return err
+			}
+			must(t, send())
+			must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
+			if c.hasOldMasterRoom {
+				_, err := b.Purge(t.Context(), "work")
+				must(t, err)
+			}
+			before, result := waitsSoFar(t, master), make(chan error, 1)
+			go func() { result <- send() }()
+			redistest.Eventually(t, "the send returns or pauses", func() bool {
+				if c.isReplyLost { // it comes only after WAIT
+					return master.Client(t).XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() > 0
+				}
+				return len(result) > 0 || waitsSoFar(t, master) > before+1
+			})
+			front.Switch(replica.Addr())
+			if err := <-result; broker.KindOf(err) != c.want {
+				t.Errorf("got %v, want an error of kind %v", err, c.want)
+			}
+		})
+	}
+}
+
 func TestAReplicaThatStallsPausesSendsOnceAndFailsNone(t *testing.T) {
 	t.Parallel()
 	master := redistest.Start(t)

@@ -15,7 +15,7 @@ type Sender interface {
 	// Send stores msgs in queue, in order, all or none, and returns one receipt each. It returns ErrUnknownEntity, ErrQueueDisabled
 	// (9617), ErrMessageSize, ErrDeadLetterSend, ErrQuota or ErrUnreachable, and then nothing is stored; or ErrUnknownStored with the
 	// message ids, when there was no answer or ctx ended first (then it wraps that error too): resending the same ids from this client
-	// creates no duplicates.
+	// creates no duplicates. It also returns that if a failover has lost the messages, and the new master rejects them.
 	Send(ctx context.Context, queue string, msgs ...broker.Outgoing) ([]Receipt, error)
 }
 

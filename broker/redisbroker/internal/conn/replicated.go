@@ -20,6 +20,13 @@ func Replicated(ctx context.Context) context.Context {
 	return context.WithValue(ctx, replicatedKey{}, true)
 }
 
+type unconfirmedKey struct{}
+
+// OnUnconfirmed returns a context whose script calls pass note each reply that the replicas have not confirmed, or nil if none came.
+func OnUnconfirmed(ctx context.Context, note func(reply any)) context.Context {
+	return context.WithValue(ctx, unconfirmedKey{}, note)
+}
+
 // Replicas returns what this client knows of the replicas.
 func (cl *Client) Replicas() *server.Replicas { return cl.replicas }
 
@@ -34,6 +41,9 @@ func (cl *Client) runReplicated(ctx context.Context, name, key string, args []an
 			v, err = cl.runPatiently(ctx, name, key, args)
 		} else if err == nil {
 			v, err = cl.runPatiently(Confirming(ctx, c), name, key, args)
+			if note, ok := ctx.Value(unconfirmedKey{}).(func(any)); ok && (err == nil && !c.Met() || err != nil && server.MaybeDone(err)) {
+				note(v)
+			}
 		}
 		switch {
 		case err != nil && hasRun && ctx.Err() == nil: // the repeat's own error would say that nothing was done

@@ -28,6 +28,12 @@ func (s *sender) unknown(ids []string, why error) error {
 	return fmt.Errorf("%w: %w", e, why)
 }
 
+// lostInFailover replaces the rejection of a repeat, which would tell the caller that its messages have had no effect.
+func (s *sender) lostInFailover(ids []string, rejection error) error {
+	return broker.ErrUnknownStored.With("queue %q, ids %s: a failover may have lost them after a handler had run them, so check their effects before you resend. "+
+		"Their repeat was rejected: %v", s.queue, strings.Join(ids, ", "), rejection)
+}
+
 // recall finds job's messages whose outcome was unknown in an earlier call, waits for that outcome, and fills in the receipts of
 // those that were stored. It leaves the others in job and returns their indexes, or nil if no message was in doubt.
 func (s *sender) recall(ctx context.Context, job *sendJob, out []model.Receipt) (rest []int, err error) {

@@ -148,6 +148,12 @@ type flight struct {
 	count int64 // call counter, by which the server detects a retry
 
 	foundFull bool // a subscription had no room for all of its messages together
+	mayBeLost bool // a master may have stored it, and its replicas did not confirm that
+}
+
+func (f *flight) noteUnconfirmed(reply any) {
+	r := conn.ToStrings(reply)
+	f.mayBeLost = f.mayBeLost || len(r) == 0 || r[0] == "OK" || r[0] == "SAME"
 }
 
 // run makes calls until nothing is pending.
@@ -257,7 +263,11 @@ func (s *sender) finish(f *flight, a answer, err error) bool {
 		j.answer, a = a.cut(j.n)
 		j.stored, j.replay, j.foundFull = err == nil, replays[place], f.foundFull
 		place += j.n
-		if !j.told {
+		switch {
+		case j.told:
+		case err != nil && f.mayBeLost:
+			j.tell(s.lostInFailover(j.ids, err))
+		default:
 			j.tell(err)
 		}
 		if j.known != nil {
@@ -287,7 +297,7 @@ func (s *sender) call(f *flight) (answer, error) {
 	ctx, cancel := context.WithTimeout(s.senders.conn.Life(), sendTimeout)
 	defer cancel()
 	sctx, sure := s.senders.replicas.Accepting(ctx, s.queue)
-	r, err := s.ask(sctx, f)
+	r, err := s.ask(conn.OnUnconfirmed(sctx, f.noteUnconfirmed), f)
 	if err != nil {
 		if model.Unanswered(err) { // a rejection by the server already has a complete message
 			err = fmt.Errorf("send to queue %q: %w", s.queue, err)

@@ -54,3 +54,46 @@ func TestASignalThatALostCommitHadHeardBecomesNoDeadLetter(t *testing.T) {
 		})
 	}
 }
+
+// The last commit of a workflow returns a late signal for the next job. Its receipt has that signal, but not the start that came with it.
+func TestAHandedOverSignalBecomesADeadLetterOnlyIfNoLostCommitHadHeardIt(t *testing.T) {
+	tier.Slow(t)
+	for name, c := range map[string]struct {
+		isHeard bool
+		want    broker.Counts
+	}{"heard": {true, broker.Counts{}}, "not heard": {false, broker.Counts{TransferDeadLetter: 1, Total: 1}}} {
+		t.Run(name, func(t *testing.T) {
+			r := newFencedRig(t, "")
+			r.start("a", "")
+			r.step("wait", "").settle()
+			written := r.redis.Written(r)
+			if err := r.startAndSignal("a"); err != nil {
+				t.Fatal(err)
+			}
+			d := r.receive(1).claim()
+			mail := must(r.b.ReadJournal(t.Context(), "work", d.unit.Messages[0].JobUID, 0, true)).Mail
+			last := &model.JournalCommit{
+				Page: []byte("last"), Pages: 2, Digest: "v1", Outcome: broker.JobCompleted, Read: mail, Pending: &model.PendingWork{Signals: []string{"add"}},
+			}
+			returned := broker.Outgoing{MessageID: "a", Body: mail[0].Data, Properties: map[string]string{"parley.returned": mail[0].ID}}
+			d.commit(model.Effect{Kind: model.EffectJournal, Journal: last}, model.Effect{Kind: model.EffectSignal, Queue: "work", Text: "add", Message: returned}).settle()
+			r.wantJob("a", "", "queued")
+			if c.isHeard {
+				r.step("wait...", "").settle()
+				r.messages("work")
+				r.step("ship", broker.JobCompleted).settle()
+			}
+			r.loseWrites(written)
+			r.recover()
+			var counts broker.Counts
+			redistest.Eventually(t, "the signal to have a fate", func() bool {
+				r.messages("work")
+				counts = must(r.b.Queue(t.Context(), "work")).Counts
+				return counts.EarlySignals == 0
+			})
+			if counts != c.want {
+				t.Errorf("the queue has %+v", counts)
+			}
+		})
+	}
+}

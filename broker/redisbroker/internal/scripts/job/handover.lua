@@ -70,6 +70,12 @@ function settle_unread(c, ended)
   end
   for _, m in ipairs(late) do
     m.start = true
-    if next_job then store_signal(c, next_job, m) else dead_letter(c, ended, m) end
+    if next_job then
+      store_signal(c, next_job, m)
+    elseif is_fenced(c) then -- Redis has lost the start, and a later receipt may restore the job that has read the signal
+      keep_early_signal(c, m)
+    else
+      dead_letter(c, ended, m)
+    end
   end
 end

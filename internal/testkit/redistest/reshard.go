@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -47,14 +48,27 @@ func (r *Resharding) Reshard(t testing.TB) error {
 	Eventually(t, cli+" --cluster check to pass", func() bool {
 		return exec.CommandContext(t.Context(), cli, "--cluster", "check", from.Addr()).Run() == nil
 	})
+	// If the target has yet to hear of the source's epoch, a late ping takes a moved slot back, and each names the other as its owner for good.
+	source, target := from.Client(t), to.Client(t)
+	Eventually(t, "the target to have the higher epoch", func() bool {
+		mustDo(t, target, "CLUSTER", "BUMPEPOCH")
+		return ownEpoch(t, target) > ownEpoch(t, source)
+	})
 	out, err := exec.CommandContext(t.Context(), cli, "--cluster", "reshard", from.Addr(), "--cluster-yes",
 		"--cluster-from", from.NodeID(t), "--cluster-to", to.NodeID(t), "--cluster-slots", strconv.Itoa(len(r.used))).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("redis-cli --cluster reshard: %w\n%s", err, out[max(0, len(out)-1000):])
 	}
-	if left := mustDo(t, from.Client(t), "DBSIZE"); left != int64(0) {
+	if left := mustDo(t, source, "DBSIZE"); left != int64(0) {
 		return fmt.Errorf("%v keys stayed on the old master", left)
 	}
 	r.holder = 1 - r.holder
 	return nil
+}
+
+func ownEpoch(t testing.TB, node Client) (epoch int) {
+	t.Helper()
+	_, rest, _ := strings.Cut(fmt.Sprint(mustDo(t, node, "CLUSTER", "INFO")), "cluster_my_epoch:")
+	_, _ = fmt.Sscan(rest, &epoch)
+	return epoch
 }

@@ -74,8 +74,8 @@ func TestUntrustedGoReachesNothingOutside(t *testing.T) {
 }
 
 func TestUntrustedGoGivesTheSameBytes(t *testing.T) {
-	t.Parallel()
 	tier.Slow(t)
+	t.Setenv("GOEXPERIMENT", "") // only a trusted build inherits it
 	withOwnSDK := texts{
 		"go.mod":             "module example.com/p\ngo 1.27\nrequire (\nparley v0.0.0\nexample.com/lib v1.0.0\n)\nreplace parley => ./parley\nreplace example.com/lib => ./lib\n",
 		"main.go":            waysout.GoHandler(`import "example.com/lib"`, "lib.Text"),

@@ -252,10 +252,11 @@ func TestASendThatOnlyTheOldMasterTookIsNotReportedAsRejected(t *testing.T) {
 				must(t, err)
 			}
 			before, result := waitsSoFar(t, master), make(chan error, 1)
+			oldMaster := master.Client(t)
 			go func() { result <- send() }()
 			redistest.Eventually(t, "the send returns or pauses", func() bool {
 				if c.isReplyLost { // it comes only after WAIT
-					return master.Client(t).XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() > 0
+					return oldMaster.XLen(t.Context(), b.conn.Keys().Prefix("work")+"s:5").Val() > 0
 				}
 				return len(result) > 0 || waitsSoFar(t, master) > before+1
 			})

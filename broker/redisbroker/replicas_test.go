@@ -268,6 +268,32 @@ func TestASendThatOnlyTheOldMasterTookIsNotReportedAsRejected(t *testing.T) {
 	}
 }
 
+func TestADialogMessageThatOnlyTheOldMasterTookIsNotReportedAsRejected(t *testing.T) {
+	t.Parallel()
+	master := redistest.Start(t)
+	replica := master.StartReplica(t)
+	front := redistest.NewFront(t, master.Addr())
+	fx := realTime(t, front.URL())
+	service := broker.Service{Name: "//t/Work", Queue: "work", Contracts: []string{broker.ContractDefault}}
+	applyDefinitions(t, fx.b, broker.Definitions{Queues: []broker.QueueSettings{broker.DefaultQueue("work", true)}, Services: []broker.Service{service}})
+	awaitReplicaCounted(t, fx.b)
+	e, err := fx.b.Begin(t.Context(), broker.Dialog{From: service.Name, To: service.Name})
+	must(t, err)
+	must(t, replica.Client(t).Do(t.Context(), "REPLICAOF", "NO", "ONE").Err())
+	fx.opt.URL = replica.URL()
+	must(t, fx.open(t).End(t.Context(), e.Handle, model.Ending{}, 0))
+	before, result := waitsSoFar(t, master), make(chan error, 1)
+	go func() {
+		_, err := fx.b.SendOn(t.Context(), e.Handle, broker.Outgoing{Body: []byte("order")})
+		result <- err
+	}()
+	redistest.Eventually(t, "the send returns or pauses", func() bool { return len(result) > 0 || waitsSoFar(t, master) > before+1 })
+	front.Switch(replica.Addr())
+	if err := <-result; !errors.Is(err, broker.ErrUnknownStored) {
+		t.Errorf("got %v, want an unknown outcome", err)
+	}
+}
+
 func TestAReplicaThatStallsPausesSendsOnceAndFailsNone(t *testing.T) {
 	t.Parallel()
 	master := redistest.Start(t)

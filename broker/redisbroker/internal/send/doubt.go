@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/broker"
+	"parley/broker/redisbroker/internal/conn"
 	"parley/internal/model"
 )
 
@@ -26,6 +27,16 @@ func (s *sender) unknown(ids []string, why error) error {
 		return e
 	}
 	return fmt.Errorf("%w: %w", e, why)
+}
+
+// unconfirmed remembers the tries of a call that the replicas have not confirmed.
+type unconfirmed struct {
+	mayBeLost bool // a master may have accepted one
+}
+
+func (u *unconfirmed) noteUnconfirmed(reply any) {
+	r := conn.ToStrings(reply)
+	u.mayBeLost = u.mayBeLost || len(r) == 0 || r[0] == "OK" || r[0] == "SAME"
 }
 
 // lostInFailover replaces the rejection of a repeat, which would tell the caller that its messages have had no effect.

@@ -148,12 +148,7 @@ type flight struct {
 	count int64 // call counter, by which the server detects a retry
 
 	foundFull bool // a subscription had no room for all of its messages together
-	mayBeLost bool // a master may have stored it, and its replicas did not confirm that
-}
-
-func (f *flight) noteUnconfirmed(reply any) {
-	r := conn.ToStrings(reply)
-	f.mayBeLost = f.mayBeLost || len(r) == 0 || r[0] == "OK" || r[0] == "SAME"
+	unconfirmed
 }
 
 // run makes calls until nothing is pending.

@@ -33,6 +33,7 @@ type workCall struct {
 	err    error
 	left   bool // its caller was told that the outcome is unknown
 	maybe  bool
+	unconfirmed
 }
 
 func newWorks() *works { return &works{turn: make(chan struct{}, 1), said: map[string]*workCall{}} }
@@ -125,9 +126,17 @@ func (s *sender) callWork(call *workCall) (any, error) {
 	ctx, cancel := context.WithTimeout(s.senders.conn.Life(), sendTimeout)
 	defer cancel()
 	sctx, sure := s.senders.replicas.Accepting(ctx, s.queue)
-	v, err := s.senders.conn.Known(sctx, &call.maybe, "apply_effects", s.key, call.args)
-	if a := conn.ToStrings(v); len(a) > 0 && a[0] == "OK" && !sure.Met() {
+	v, err := s.senders.conn.Known(conn.OnUnconfirmed(sctx, call.noteUnconfirmed), &call.maybe, "apply_effects", s.key, call.args)
+	a := conn.ToStrings(v)
+	switch isAccepted := len(a) > 0 && a[0] == "OK"; {
+	case isAccepted && !sure.Met():
 		return nil, sure.Missing(s.queue)
+	case isAccepted || !call.mayBeLost || errors.Is(err, conn.ErrNoAnswer):
+		return v, err
+	case len(a) > 1:
+		err = effect.EffectError(a[1])
+	case err == nil:
+		err = broker.ErrUnknownEntity
 	}
-	return v, err
+	return nil, s.lostInFailover(call.ids, err)
 }

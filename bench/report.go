@@ -10,7 +10,6 @@ import (
 // report is what a run found; its JSON form is the output of -o json.
 type report struct {
 	Machine    machine          `json:"machine"`
-	Exceptions string           `json:"exceptions,omitempty"` // for the page: which rows are from another run
 	Conditions []string         `json:"conditions"`
 	Rows       []comparison     `json:"rows"`
 	Workloads  []summary        `json:"workloads"`

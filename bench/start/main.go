@@ -30,7 +30,7 @@ var kinds = map[string]func(ctx context.Context, s *side, guest string) (sample,
 }
 
 func main() {
-	baseline := flag.String("baseline", "0cf6cbb4", "commit of the release to compare with")
+	baseline := flag.String("baseline", "851480e8", "commit of the release to compare with")
 	rounds := flag.Int("rounds", 3, "interleaved rounds")
 	rows := flag.String("rows", allRows, "rows to run")
 	work := flag.String("work", "", "folder that keeps binaries and caches for another run (default: a temporary one)")

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -72,11 +73,22 @@ func prepareSides(ctx context.Context, baseline, work string) ([]*side, error) {
 
 // build makes the binaries runtime, which is parley, and loader from the side's tree.
 func (s *side) build(ctx context.Context, loader string) error {
+	source, err := os.ReadFile(loader)
+	if err != nil {
+		return err
+	}
+	if !exists(filepath.Join(s.tree, "internal", "model")) { // a baseline has its types in package broker
+		source = bytes.Replace(source, []byte(`"parley/internal/model"`), []byte(`model "parley/broker"`), 1)
+	}
+	loader = s.path("loader.go")
+	if err := os.WriteFile(loader, source, 0o600); err != nil {
+		return err
+	}
 	overlay, _ := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(s.tree, "cmd", "loader", "main.go"): loader}}) // it has only strings
 	if err := os.WriteFile(s.path("overlay.json"), overlay, 0o600); err != nil {
 		return err
 	}
-	_, err := s.run(ctx, s.tree, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", s.path("overlay.json"), "-o", s.folder, "./cmd/runtime", "./cmd/loader")
+	_, err = s.run(ctx, s.tree, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", s.path("overlay.json"), "-o", s.folder, "./cmd/runtime", "./cmd/loader")
 	return err
 }
 

@@ -85,12 +85,15 @@ func dumpKey(ctx context.Context, c redis.Cmdable, b *strings.Builder, key strin
 	if err != nil {
 		return err
 	}
+	lines, err := contents(ctx, c, kind, key)
+	if errors.Is(err, redis.Nil) || err == nil && len(lines) == 0 && kind != "stream" {
+		return nil // expired since TYPE
+	}
 	fmt.Fprintf(b, "%s %s", kind, quote(key))
-	if ttl > 0 {
+	if ttl >= 0 {
 		b.WriteString(" expires")
 	}
 	b.WriteByte('\n')
-	lines, err := contents(ctx, c, kind, key)
 	for _, line := range lines {
 		b.WriteString("  " + line + "\n")
 	}

@@ -2,9 +2,11 @@ package redistest
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/redis/go-redis/v9"
 )
 
 // fill writes one key of each type under ns.
@@ -92,5 +94,25 @@ func TestDumpKeepsToItsPattern(t *testing.T) {
 	want := "string " + mine + ":k\n  v\n"
 	if diff := cmp.Diff(want, Dump(t, c, mine+":*")); diff != "" {
 		t.Errorf("dump (-want +got):\n%s", diff)
+	}
+}
+
+// expiresAfterType loses each key once its type is known.
+type expiresAfterType struct{ redis.Cmdable }
+
+func (c expiresAfterType) PTTL(ctx context.Context, key string) *redis.DurationCmd {
+	c.Del(ctx, key)
+	return c.Cmdable.PTTL(ctx, key)
+}
+
+func TestDumpLeavesOutAKeyThatExpiresMeanwhile(t *testing.T) {
+	c := Start(t).Client(t)
+	mustDo(t, c, "SET", "string", "v")
+	mustDo(t, c, "HSET", "hash", "f", "v")
+	for _, key := range []string{"string", "hash"} {
+		var text strings.Builder
+		if err := dumpKey(t.Context(), expiresAfterType{c}, &text, key); err != nil || text.Len() > 0 {
+			t.Errorf("%s: got %q, %v", key, &text, err)
+		}
 	}
 }
